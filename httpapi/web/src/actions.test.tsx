@@ -1,12 +1,12 @@
 /**
  * Takes every action that changes something through a rejection, a slow response with a double press, a lost response
- * and a success. A request that the sources can send needs a row in testing/actions, or a reason in NOT_ACTIONS.
+ * and a success, which must take one request. A request that the sources can send needs a row in testing/actions, or a
+ * reason in NOT_ACTIONS.
  */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { frame } from './i18n/console';
 import { advance, example, fireEvent, held, networkError, problem, SECOND, server, settle, textOf } from './testing';
 import type { Action } from './testing/actions/action';
 import { CONSOLE_ACTIONS } from './testing/actions/console';
@@ -26,11 +26,6 @@ const NOT_ACTIONS: [reason: string, calls: RegExp][] = [
   ['no press starts it', /^(offline\/|admin\/editor\/trial |player\/firstRequests )|\/release$/],
   ['the script of an interactive clue starts it', /^player\/page\/CluePage /],
   ['the outbox sends it like a guess', /^data\/outbox .*\/(start|hints|skips|purchases|media)$/],
-  [
-    'it is a further request of a listed action',
-    /^admin\/(editor\/server POST .*\/teams|live\/BackToDraft .*\/state)$/,
-  ],
-  ['it is a further request of a listed action', /^admin\/teams\/PasteDialog PATCH /],
 ];
 
 /** Returns the calls in a source file that are no GET. A part of a path that the code computes becomes "*". */
@@ -41,6 +36,7 @@ function callsIn(source: string): string[] {
     ...[...typed].map(([, method, path = '*']) => `${method} ${path}`),
     ...[...untyped].map(([, path = '*', method]) => `${method} ${path}`),
     ...(/\b(editHunt|setJoining)\(/.test(source) ? ['PUT /v1/hunts/{hunt}'] : []),
+    ...(/\bchange(Hunt|State)\(/.test(source) ? ['POST /v1/hunts/{hunt}/changes'] : []),
     ...(source.includes('new XMLHttpRequest') ? ['POST *'] : []),
   ];
   return calls.map((call) => call.replace(/\$\{.*/, '*'));
@@ -75,6 +71,15 @@ test('the table has every request by which a page changes something', () => {
   ).toEqual([]);
 });
 
+/** The requests that do not count as changes: reads, previews, signing in, a judge's claims, and uploads of files. */
+const NO_CHANGE =
+  /^GET |\/v1\/(hunts:\w+|imports|team-imports|session)$|\/(preview|runs:find|claim|release|join|media)$/;
+
+/** Returns the routes of the changes that the page has sent. */
+const changesSent = () =>
+  server.sent().flatMap(({ route, sent }) => (NO_CHANGE.test(route) || isDryRun(sent) ? [] : route));
+const isDryRun = ({ body }: Sent) => !!(body as { dry_run?: boolean } | undefined)?.dry_run;
+
 const errors = () => [...document.querySelectorAll('[role=alert], .tone-bad')].map(textOf);
 const confirmations = () => [...document.querySelectorAll('.snackbar.tone-good')].map(textOf);
 const typedTexts = () =>
@@ -88,7 +93,7 @@ function intercept({ route, reply = () => example(route, { next_page_token: unde
   const requests = { keys: [] as (string | null)[], respond: reply };
   const usual = server.handlerOf(route);
   server.on(route, (sent) => {
-    if ((sent.body as { dry_run?: boolean } | undefined)?.dry_run) return usual!(sent) as never;
+    if (isDryRun(sent as Sent)) return usual!(sent) as never;
     requests.keys.push(sent.headers.get('Idempotency-Key'));
     return requests.respond(sent as Sent) as never;
   });
@@ -126,7 +131,6 @@ test.each(ACTIONS)('$name', async (action) => {
   await advance(SECOND);
   expect(requests.keys, 'requests until the rejection').toHaveLength(1);
   expect(newErrors(), 'errors after the rejection').not.toEqual([]);
-  expect(newErrors().join().includes(frame.incomplete), 'it says that a part is saved').toBe(!!action.isLaterStep);
   expect(newConfirmations()).toEqual([]);
   expect(typedTexts()).toEqual(expect.arrayContaining(typed));
 
@@ -151,6 +155,7 @@ test.each(ACTIONS)('$name', async (action) => {
 
   // The next attempt succeeds at once, so the second half of its double press finds the control ready again.
   const lost = requests.keys.length;
+  const earlierChanges = changesSent().length;
   requests.respond = requests.succeed;
   if (action.isQueued) {
     await advance(20 * SECOND);
@@ -162,9 +167,13 @@ test.each(ACTIONS)('$name', async (action) => {
     await settle();
   }
   expect(requests.keys.slice(lost), 'requests of the last attempt').toHaveLength(1);
+  expect(
+    changesSent()
+      .slice(earlierChanges)
+      .filter((route) => route !== action.route),
+    'further changes',
+  ).toEqual([]);
   expect(new Set(requests.keys).size, 'different idempotency keys').toBe(action.takesNewKey ? 2 : 1);
 
-  // The teams of a batch have ids instead.
-  const needsKey = takesKey(action.route) && !action.route.endsWith(':batch');
-  expect(needsKey && !requests.keys[0], 'it lacks a key').toBe(false);
+  expect(takesKey(action.route) && !requests.keys[0], 'it lacks a key').toBe(false);
 });

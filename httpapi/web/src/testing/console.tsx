@@ -122,3 +122,8 @@ export async function choose(menu: string, item: string): Promise<void> {
   await press(menu);
   await user.click(screen.getByRole('menuitem', { name: item }));
 }
+
+/** Returns the response to a change that has left the hunt as given. */
+export function changed(hunt = oldTown(), counts: Partial<Schemas['HuntChanged']> = {}): Schemas['HuntChanged'] {
+  return { hunt, added_teams: 0, late_play: { counted: 0, rejected: 0 }, ...counts };
+}

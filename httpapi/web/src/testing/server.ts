@@ -149,6 +149,11 @@ class FakeServer {
     if (!this.handlers.has(route)) this.on(route, reply);
   }
 
+  /** Returns all requests, oldest first. */
+  sent() {
+    return this.log as readonly { route: Route; sent: Sent }[];
+  }
+
   /** Returns the requests for a route, oldest first. */
   requests<R extends Route>(route: R): Sent<R>[] {
     return this.log.filter((entry) => entry.route === route).map(({ sent }) => sent as Sent<R>);

@@ -168,9 +168,9 @@ function CreateDialog({ onCreated, onClose }: { onCreated: (token: Created) => v
     setRole(to);
     setTtl(to === 'join' ? '24h' : '720h');
   }
-  async function submit() {
+  async function submit(key: string) {
     const token = { role, hunt: (scoped && hunt) || undefined, ttl: ttl || undefined };
-    onCreated(await body(api.POST('/v1/tokens', { body: token })));
+    onCreated(await body(api.POST('/v1/tokens', { params: { header: { 'Idempotency-Key': key } }, body: token })));
   }
   return (
     <FormDialog title={text.create} action={text.createAction} onSubmit={submit} onClose={onClose}>

@@ -2,7 +2,7 @@
 
 import { Cell } from '../../data/observable';
 import { useActionState, type ActionOptions } from '../../ui/action';
-import { errorMessage, Incomplete } from './errors';
+import { errorMessage } from './errors';
 import { refresh } from './query';
 
 /** The latest error of an action whose dialog or page is gone. It is shown as a toast. */
@@ -16,18 +16,4 @@ export function useAction(options?: Pick<ActionOptions, 'savesNothing'>) {
     onLateError: (message) => lateError.set({ message }),
     ...options,
   });
-}
-
-/**
- * Runs the requests of an action that changes several things which the server stores apart, such as a hunt's state and
- * its notices. Each step must be safe to repeat. If a step fails after another has succeeded, the error says so.
- */
-export async function inSteps(...steps: ((() => unknown) | false)[]): Promise<void> {
-  for (const [done, step] of steps.filter((step) => !!step).entries()) {
-    try {
-      await step();
-    } catch (cause) {
-      throw done > 0 ? Incomplete.after(cause) : cause;
-    }
-  }
 }

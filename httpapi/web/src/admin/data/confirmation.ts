@@ -28,11 +28,6 @@ export const confirmations = new Cell<Confirmation[]>([]);
 
 let lastId = 0;
 
-/** Shows the effect of a change. It resolves to whether the user confirms it. */
-export async function confirmResults(change: ResultsChange, note?: string): Promise<boolean> {
-  return (await askAbout(change, note)) !== 'cancel';
-}
-
 function askAbout(change: ResultsChange, note?: string): Promise<Decision> {
   const id = ++lastId;
   return new Promise((resolve) => {

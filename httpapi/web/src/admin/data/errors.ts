@@ -8,14 +8,6 @@ import { Canceled, IncompleteCorrection } from './confirmation';
 /** An error whose message is translated and says what to do. */
 export class UserError extends Error {}
 
-/** Ends an action of which only the first steps are saved. Its cause is the error of the step that failed. */
-export class Incomplete extends Error {
-  /** An error that the console has worded itself already says what has been saved. Cancel is no error. */
-  static after(cause: unknown): unknown {
-    return cause instanceof ApiError ? new Incomplete(cause.message, { cause }) : cause;
-  }
-}
-
 /** The paths and texts with which a node of an earlier version rejects the fields that this console has added. */
 const UNKNOWN_TO_OLD_NODE =
   /^(: unknown field "(defaults|spelling)"|photos: unknown field "size"|(mark(\.match_case)?|replaces): is not a field)/;
@@ -52,7 +44,6 @@ export function errorMessage(cause: unknown): string {
   if (cause instanceof Canceled) return '';
   if (cause instanceof IncompleteCorrection) return text.incompleteCorrection;
   if (cause instanceof UserError) return cause.message;
-  if (cause instanceof Incomplete) return `${errorMessage(cause.cause)} ${text.incomplete}`;
   if (cause instanceof Unconfirmed) return `${text.errors.offline} ${text.maybeSaved}`;
   const problem = cause instanceof ApiError ? cause.problem : (cause as Partial<Problem> | undefined);
   if (typeof problem?.code !== 'string') return text.errors.internal;

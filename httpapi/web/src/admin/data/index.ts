@@ -3,8 +3,9 @@
 export { aged, ApiError, asApiError, body, newKey } from '../../data/api';
 export { useNow } from '../../data/live';
 export type { Hunt, Live, Problem, Schemas, Team } from '../../data/model';
-export { inSteps, useAction } from './action';
+export { useAction } from './action';
 export { api, apiUrl, LONG_TIMEOUT, mediaUrl, request, saveFile, withTimeout } from './api';
+export { changeHunt, type HuntChange } from './change';
 export { errorMessage, UserError } from './errors';
 export { editHunt, readHunt, useHunt, useStaff, writeHunt, type HuntDocument } from './hunt';
 export { NEVER, refresh, updates, useQuery } from './query';

@@ -26,7 +26,6 @@ test('a template becomes a draft in the chosen languages, and its files are uplo
   const files = [{ id: 'ab12', path: 'plan.svg', data: btoa('<svg/>') }];
   server.on('GET /v1/templates', { templates: [{ name: 'school-yard', document, files }] });
   server.allow('POST /v1/hunts/{hunt}/media');
-  server.allow('POST /v1/hunts/{hunt}/teams');
   await openNewHunt();
 
   await press(/^School yard/);
@@ -55,13 +54,12 @@ test.each([
 ])('a template with registration $registration gets the teams $teams', async ({ registration, teams }) => {
   const document = { id: 'b', title: 'B', registration, clues: clues('oak') };
   server.on('GET /v1/templates', { templates: [{ name: 'school-yard', files: [], document }] });
-  server.allow('POST /v1/hunts/{hunt}/teams');
   await openNewHunt();
 
   await press(/^School yard/);
   await press('Create hunt');
 
-  expect(server.requests('POST /v1/hunts/{hunt}/teams').map(({ body }) => body.name)).toEqual(teams);
+  expect(server.last('POST /v1/hunts').query.teams?.split(',') ?? []).toEqual(teams);
 });
 
 test('a second hunt from a template gets a name in links of its own, without asking', async () => {
@@ -121,7 +119,6 @@ test('choosing one course of an IOF file imports the file again', async () => {
 
 test('a quiz sheet continues in the form, and says itself what is being made', async () => {
   serveRecordedImport('quiz');
-  server.allow('POST /v1/hunts/{hunt}/teams');
   await openNewHunt();
 
   await importFile('Science.csv');

@@ -23,7 +23,7 @@ import { itemsOf, newId, nextId, slug, titleOf } from './items';
 import { asDraft } from './newHunt';
 import { needsPeriod, PeriodChoice, withPeriod } from './retention';
 import { Scratch, type ListFile, type Making } from './Scratch';
-import { addTeams, createHunt, validate, versionIn } from './server';
+import { createHunt, validate, versionIn } from './server';
 import { SourceCard } from './SourceCard';
 import { forgetDrafts } from './storage';
 import { languagesOf } from './languages';
@@ -272,7 +272,7 @@ function CreateDialog({ source, onWarnings, onClose }: CreateProps) {
 
   /** Returns the id of the new hunt. If the id is hidden and taken, as at a second birthday, it gets a suffix. */
   async function post(hunt: JsonObject): Promise<string> {
-    const send = (id: string) => createHunt({ ...hunt, id });
+    const send = (id: string) => createHunt({ ...hunt, id }, hasTeams ? teams : '');
     const first = await send(id).catch((cause) => (!asksForId && isTaken(cause) ? undefined : Promise.reject(cause)));
     const isNew = first?.response.status === 201 || interrupted.has(id);
     if (asksForId) checkNew(id, isNew);
@@ -292,7 +292,6 @@ function CreateDialog({ source, onWarnings, onClose }: CreateProps) {
 
     const hunt = created.current.id;
     await uploadFiles(hunt, files, setProgress);
-    if (hasTeams) await addTeams(hunt, teams);
     return hunt;
   }
   async function createFromArchive(file: File): Promise<Schemas['ArchiveImport']> {

@@ -1,5 +1,5 @@
 import { cleanup } from '@testing-library/preact/pure';
-import { beforeEach, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Schemas } from '../../data/model';
 import {
   advance,
@@ -52,8 +52,6 @@ function onSplit(split: (query: Record<string, string>) => Partial<Schemas['Impo
   }));
 }
 
-beforeEach(() => server.allow('POST /v1/hunts/{hunt}/teams'));
-
 /** Counts the inputs of the editor's form, also those in sections that are closed. */
 const countInputs = () =>
   document.querySelectorAll('.editor-form :is(input:not([type=file]), select, textarea)').length;
@@ -72,7 +70,7 @@ test('a pasted list becomes a hunt with two teams, whose editor shows only what 
     order: 'fixed',
     clues: [{ answers: ['24'] }, { answers: ['bicycle', 'bike'] }, { answers: [{ kind: 'code' }] }],
   });
-  expect(server.bodies('POST /v1/hunts/{hunt}/teams').map(({ name }) => name)).toEqual(['Foxes', 'Owls']);
+  expect(server.last('POST /v1/hunts').query.teams).toBe('Foxes,Owls');
   expect(screen.getByRole('button', { name: 'Print team cards' })).toBeVisible();
 
   expect(screen.getByRole('switch', { name: 'Advanced' })).not.toBeChecked();
@@ -136,7 +134,7 @@ test('links to maps become the check-ins of a rally, which gets a time limit and
 
   await type('Teams', 'Ants, Bees, Crows');
   await press('Make my hunt');
-  expect(server.bodies('POST /v1/hunts/{hunt}/teams').map(({ name }) => name)).toEqual(['Ants', 'Bees', 'Crows']);
+  expect(server.last('POST /v1/hunts').query.teams).toBe('Ants,Bees,Crows');
 
   await user.click(screen.getByRole('switch', { name: 'Advanced' }));
   await openSection('Clock and finish');
@@ -161,7 +159,7 @@ test('several lines of teams are read as "Paste a list" reads them', async () =>
   await press('Make my hunt');
 
   expect(field('One team on each line')).toHaveValue('Lovelace, Ada\nBen\nCleo');
-  expect(server.requests('POST /v1/hunts/{hunt}/teams')).toEqual([]);
+  expect(server.last('POST /v1/hunts').query.teams).toBeUndefined();
 });
 
 test('a lesson asks how long names are kept, and Advanced brings back the whole console', async () => {
@@ -290,7 +288,7 @@ test('a table keeps what the form asked, and its columns can be changed', async 
 
   expect(server.last('POST /v1/imports').query).toMatchObject({ making: 'riddles', order: 'fixed' });
   expect(lastRows()[0]).toMatchObject({ answers: ['piano', 'keyboard'], other: { hint: ['music'] } });
-  expect(server.requests('POST /v1/hunts/{hunt}/teams')).toHaveLength(2);
+  expect(server.last('POST /v1/hunts').query.teams!.split(',')).toHaveLength(2);
 });
 
 test('an unsure row is marked until it is corrected or confirmed, and a guessed pin stays for the map', async () => {

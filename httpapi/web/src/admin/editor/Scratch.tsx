@@ -25,7 +25,7 @@ import { needsPeriod, PeriodChoice, withPeriod } from './retention';
 import { isAboutPlace } from './review';
 import { asChoice } from './RowOptions';
 import { isBrokenChoice, isChoice, isEmpty, isIncomplete, type Row } from './rows';
-import { addTeams, createHunt, validate } from './server';
+import { createHunt, validate } from './server';
 import { showsText, SourceSummary, SourceText } from './Sources';
 import { forgetFormDrafts, useFormDraft } from './storage';
 import { uploadFiles } from './upload';
@@ -153,13 +153,13 @@ export function Scratch(props: Props) {
     }
 
     const { imported, document } = attempt.current;
-    const { data } = await createHunt(document).catch((cause) => {
+    const firstTeams = asksTeams ? teams.trim() || props.onlyTeam : '';
+    const { data } = await createHunt(document, firstTeams).catch((cause) => {
       if (!asApiError(cause).transient) attempt.current = undefined;
       throw cause;
     });
     const hunt = data!.id; // the server adds a suffix to the id of a creator's hunt
     await uploadFiles(hunt, imported.files ?? []);
-    if (asksTeams) await addTeams(hunt, teams.trim() || (props.onlyTeam ?? ''));
 
     const section = (await onCreated?.(hunt, count)) ?? (count > 0 ? 'build?ready' : 'build');
     forgetFormDrafts(location.pathname);

@@ -18,10 +18,16 @@ export function validate(source: JsonObject | string): Promise<Schemas['Validati
 /**
  * Creates a hunt. Until an upgrade is finalized, a hunt gets the latest defaults only if it states their version, so
  * the server is asked for that. A node that is not upgraded yet knows no versions, and rejects the field.
+ *
+ * The names of its first teams are separated by commas. Several lines can have a header, columns or names such as
+ * "Lovelace, Ada", so they go to the dialog that reads and previews lists.
  */
-export async function createHunt(document: JsonObject) {
+export async function createHunt(document: JsonObject, teams = '') {
+  const isList = /[\n\t]/.test(teams.trim());
+  const names = new Set(isList ? [] : teams.split(/[,;]/).flatMap((name) => name.trim() || []));
+  const params = { query: { teams: [...names].join() || undefined } };
   const post = (defaults: Value) =>
-    api.POST('/v1/hunts', { body: { ...document, defaults } as never, ...withTimeout(LONG_TIMEOUT) });
+    api.POST('/v1/hunts', { params, body: { ...document, defaults } as never, ...withTimeout(LONG_TIMEOUT) });
 
   const version = document.defaults ?? versionIn(await validate({}));
   const created = await post(version).catch((cause) => {
@@ -29,24 +35,12 @@ export async function createHunt(document: JsonObject) {
     return post(undefined);
   });
   if (!created.data!.defaults) toast(editorText.create.defaultsPending, { tone: 'bad' });
+  if (isList) firstTeams.set({ hunt: created.data!.id, list: teams });
   return created;
 }
 
 /** Returns the version of the defaults with which the server has checked a document. */
 export const versionIn = ({ defaults }: Schemas['Validation']) => asObject(defaults as JsonObject).defaults;
-
-/**
- * Gives a new hunt its first teams, whose names are separated by commas. A second call adds none. Several lines can
- * have a header, columns or names such as "Lovelace, Ada", so they go to the dialog that reads and previews lists.
- */
-export async function addTeams(hunt: string, list: string) {
-  if (/[\n\t]/.test(list.trim())) return firstTeams.set({ hunt, list });
-
-  const names = new Set(list.split(/[,;]/).flatMap((name) => name.trim() || []));
-  for (const [i, name] of [...names].entries()) {
-    await api.POST('/v1/hunts/{hunt}/teams', { params: { path: { hunt } }, body: { id: `team-${i + 1}`, name } });
-  }
-}
 
 /** Returns the current statistics of a hunt, or undefined if they cannot be read. */
 export function readStats(hunt: string): Promise<Schemas['Stats'] | undefined> {

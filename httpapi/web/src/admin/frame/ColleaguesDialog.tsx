@@ -24,8 +24,9 @@ export function ColleaguesDialog({ onClose }: { onClose: () => void }) {
   const roles: Role[] = staff.name && staff.hunt ? ['judge'] : ['organizer', 'judge'];
   const [role, setRole] = useState(roles[0]!);
   const [sharesCodes, setSharesCodes] = useState(false);
-  async function invite(name: string) {
-    const invitation = await body(api.POST('/v1/hunts/{hunt}/colleagues', { params: { path }, body: { name, role } }));
+  async function invite(name: string, key: string) {
+    const params = { path, header: { 'Idempotency-Key': key } };
+    const invitation = await body(api.POST('/v1/hunts/{hunt}/colleagues', { params, body: { name, role } }));
     setSharesCodes(!!invitation.shares_codes);
     return invitation;
   }

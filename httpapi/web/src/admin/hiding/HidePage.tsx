@@ -10,15 +10,15 @@ import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
-import { api, inSteps, useHunt, useQuery, type Hunt, type Team } from '../data';
+import { changeHunt, useHunt, useQuery, type Hunt, type Team } from '../data';
 import { usesHidingPlaces } from '../data/uses';
 import { settingLink } from '../editor/findings';
 import { titleOf } from '../editor/items';
 import type { JsonObject } from '../editor/json';
 import { settingName } from '../editor/names';
 import { cannotStart, ReviewNotice } from '../editor/ReviewNotice';
-import { addTeams, readTeams } from '../editor/server';
-import { setState } from '../live/schedule';
+import { readTeams } from '../editor/server';
+import { changeState } from '../live/schedule';
 import { joinLink } from '../teams/shared';
 import { ActionButton, ConfirmAction, Loaded, Page } from '../ui';
 import { addressProblem, AddressWarning } from '../ui/AddressWarning';
@@ -39,13 +39,7 @@ export default function HidePage() {
 
   // A parent who has tried the slips with the children's phone needs a way back to the first clue.
   const [resetting, setResetting] = useState(false);
-  async function reset(key: string) {
-    const steps = (teams.data ?? []).map((team) => {
-      const params = { path: { hunt: hunt.id, team: team.id }, header: { 'Idempotency-Key': key } };
-      return () => api.POST('/v1/hunts/{hunt}/teams/{team}/reset', { params });
-    });
-    await inSteps(...steps);
-  }
+  const reset = (key: string) => changeHunt(hunt.id, { reset_teams: teams.data?.map(({ id }) => id) }, key);
 
   const actions = (
     <>
@@ -111,10 +105,8 @@ function Problems({ hunt }: { hunt: Hunt }) {
 
 /** A new run or a copy is a draft without a team, and the start code is a team's join code. */
 function NotOpen({ hunt, teams }: SheetProps) {
-  async function open() {
-    if (teams.length === 0) await addTeams(hunt.id, editorText.hiding.team);
-    if (hunt.state !== 'open') await setState(hunt.id, 'open');
-  }
+  const added = teams.length === 0 ? [{ name: editorText.hiding.team }] : undefined;
+  const open = (key: string) => changeState(hunt.id, { state: 'open', add_teams: added }, key);
 
   if (cannotStart(hunt)) return <ReviewNotice hunt={hunt} />;
   return (

@@ -6,7 +6,6 @@ import { openNewHunt, pick, prepareEditor, store, stored, type } from '../../tes
 
 async function writeClues(...places: string[]) {
   server.allow('POST /v1/hunts/{hunt}/media');
-  server.allow('POST /v1/hunts/{hunt}/teams');
   await openNewHunt({ form: 'party' });
   for (const name of [...places, 'Write the clues']) await press(name);
 }
@@ -50,14 +49,13 @@ test('the form keeps the order, the kinds, the name and the teams through a relo
 
   await press('Make my hunt');
   expect(stored().title).toBe('Mia is seven');
-  expect(server.bodies('POST /v1/hunts/{hunt}/teams')).toMatchObject([{ name: 'Foxes' }, { name: 'Owls' }]);
+  expect(server.last('POST /v1/hunts').query.teams).toBe('Foxes,Owls');
   cleanup();
   await openConsole('new/party');
   expect(screen.getByText('0 places')).toBeVisible();
 });
 
 test('one typed question among own riddles changes no other row, and the party always gets a team', async () => {
-  server.allow('POST /v1/hunts/{hunt}/teams');
   await openNewHunt({ form: 'party/riddles' });
   await type('Clue 1', 'How old is Mia?');
   await type('Answer 1', 'six');
@@ -73,7 +71,7 @@ test('one typed question among own riddles changes no other row, and the party a
 
   const slip = [{ kind: 'code' }];
   expect(stored().clues!.map(({ answers }) => answers)).toEqual([['six', '6'], slip, slip, slip]);
-  expect(server.bodies('POST /v1/hunts/{hunt}/teams')).toMatchObject([{ name: 'Treasure hunters' }]);
+  expect(server.last('POST /v1/hunts').query.teams).toBe('Treasure hunters');
 });
 
 test('after a failed upload, the same hunt is completed', async () => {

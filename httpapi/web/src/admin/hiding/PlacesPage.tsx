@@ -14,7 +14,7 @@ import { Link, navigate, Redirect } from '../../ui/router';
 import { asApiError, useAction, useStaff } from '../data';
 import '../editor/editor.css';
 import { Choice, newHuntId } from '../editor/Scratch';
-import { addTeams, createHunt } from '../editor/server';
+import { createHunt } from '../editor/server';
 import { forgetFormDrafts, useFormDraft } from '../editor/storage';
 import { uploadMedia } from '../editor/upload';
 import { useRoute } from '../route';
@@ -109,7 +109,7 @@ function Review({ plan, onChange }: { plan: Plan; onChange: (changed: Partial<Pl
     }
 
     const { document, files, id } = attempt.current;
-    const { data } = await createHunt({ id, ...document }).catch((cause) => {
+    const { data } = await createHunt({ id, ...document }, teams.trim() || words.team).catch((cause) => {
       if (!asApiError(cause).transient) attempt.current = undefined;
       throw cause;
     });
@@ -118,7 +118,6 @@ function Review({ plan, onChange }: { plan: Plan; onChange: (changed: Partial<Pl
     for (const [i, svg] of files.entries()) {
       await uploadMedia(hunt, new Blob([svg]), (sent) => setProgress((i + sent) / files.length));
     }
-    await addTeams(hunt, teams.trim() || words.team);
     forgetFormDrafts(location.pathname);
     navigate(`h/${hunt}/hide`);
   }

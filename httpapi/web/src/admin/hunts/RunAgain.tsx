@@ -5,7 +5,6 @@ import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
 import { navigate } from '../../ui/router';
 import { api, body, editHunt, LONG_TIMEOUT, useStaff, withTimeout, type Hunt } from '../data';
-import { setJoining } from '../data/hunt';
 import { layoutOf } from '../occasions/layouts';
 import { UnsavedNotice } from '../editor/UnsavedNotice';
 import { FormDialog, toast } from '../ui';
@@ -18,15 +17,15 @@ export function RunAgainDialog({ hunt, onClose }: { hunt: Hunt; onClose: () => v
   const [name, setName] = useState('');
   const isLesson = hunt.occasion === 'lesson';
   async function create(key: string) {
+    // The teacher has closed joining only for the previous class.
+    const open_registration = (isLesson && hunt.registration === 'closed') || undefined;
     const run = await body(
       api.POST('/v1/hunts/{hunt}/runs', {
         params: { path: { hunt: hunt.id }, header: { 'Idempotency-Key': key } },
-        body: { starts_at: start.startsAt, name: name.trim() || undefined },
+        body: { starts_at: start.startsAt, name: name.trim() || undefined, open_registration },
         ...withTimeout(LONG_TIMEOUT),
       }),
     );
-    // The teacher has closed joining only for the previous class.
-    if (isLesson && run.registration === 'closed') await setJoining(run.id, true);
 
     toast(text.created({ n: run.run! }));
     const section = layoutOf(run.occasion, false)?.running ?? (run.registration === 'visitors' ? 'visits' : 'teams');

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import { at, expectAccessible, fill, problem, screen, server, textOf, user, within } from '../../testing';
-import { field, JUDGE, oldTown, openConsole, press, shown } from '../../testing/console';
+import { changed, field, JUDGE, oldTown, openConsole, press, shown } from '../../testing/console';
 import type { Item } from './items';
 
 const ITEM = '/v1/hunts/{hunt}/inbox/{item}';
+const DECIDE = 'POST /v1/hunts/{hunt}/inbox:decide';
 const PHOTO = { media: 'ab'.repeat(32), album: true, shared: true };
 
 function item(id: string, team: string, clue: string, fields: Partial<Item> = PHOTO): Item {
@@ -18,18 +19,17 @@ test('a judge accepts all that waits at once, and then rejects one photo', async
     item('research.2', 'Research', 'The deal'),
     item('sales.1', 'Sales', 'The slogan', { form: 'text', text: 'Open daily. No parking.' }),
   ];
-  const decisions: string[] = [];
-  function decide(id: string | undefined, state: Item['state']) {
-    decisions.push(`${id} ${state}`);
-    const decision = state === 'open' ? undefined : { judge: 'Ada', at: at(0), mine: true };
-    return Object.assign(
-      gallery.find((each) => each.id === id)!,
-      { state, decision },
-    );
-  }
   server.on('GET /v1/hunts/{hunt}/gallery', () => ({ gallery }));
-  server.on(`POST ${ITEM}/accept`, ({ params }) => decide(params.item, 'accepted'));
-  server.on(`POST ${ITEM}/reject`, ({ params }) => decide(params.item, 'rejected'));
+  server.on(DECIDE, ({ body }) => {
+    for (const { item, accept } of body.decisions) {
+      const decision = { judge: 'Ada', at: at(0), mine: true };
+      Object.assign(
+        gallery.find(({ id }) => id === item)!,
+        { state: accept ? 'accepted' : 'rejected', decision },
+      );
+    }
+    return undefined;
+  });
   const tiles = (team: string) =>
     within(screen.getByRole('region', { name: team }))
       .getAllByRole('listitem')
@@ -45,8 +45,8 @@ test('a judge accepts all that waits at once, and then rejects one photo', async
   await user.click(screen.getByRole('checkbox', { name: /The deal/ }));
   await press('Reject');
   expect(tiles('Research')).toEqual(['The cover Accepted', 'The deal Rejected']);
-  expect(decisions.slice(3)).toEqual(['research.2 rejected']);
-  expect(server.last(`POST ${ITEM}/reject`).body, 'one request replaces the acceptance').toEqual({ replaces: at(0) });
+  expect(server.bodies(DECIDE).map(({ decisions }) => decisions.length)).toEqual([3, 1]);
+  expect(server.last(DECIDE).body.decisions).toEqual([{ item: 'research.2', reject: { replaces: at(0) } }]);
 });
 
 async function selectAccepted() {
@@ -64,17 +64,17 @@ test.each(['2.5', '-2', '2+'])('the bonus %s is an error, and no request is sent
   await press('Accept');
 
   expect(screen.getByRole('alert')).toHaveTextContent('Enter a whole number of at least 0.');
-  expect(server.requests(`POST ${ITEM}/accept`)).toEqual([]);
+  expect(server.requests(DECIDE)).toEqual([]);
 });
 
 test('a bonus that the server rejects was the only request, and its error is beside the button', async () => {
-  server.on(`POST ${ITEM}/accept`, problem(422, 'invalid', { detail: 'a judge can give at most 10 points' }));
+  server.on(DECIDE, problem(422, 'invalid', { detail: 'a judge can give at most 10 points' }));
   await selectAccepted();
 
   await fill(field(/^Bonus/), '50');
   await press('Accept');
 
-  expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ bonus: 50, replaces: at(0) }]);
+  expect(server.bodies(DECIDE)).toEqual([{ decisions: [{ item: 'owls.1', accept: { bonus: 50, replaces: at(0) } }] }]);
   expect(screen.getByRole('alert')).toHaveTextContent('A judge can give at most 10 points.');
   expect(field(/^Bonus/)).toHaveValue('50');
 });
@@ -126,7 +126,6 @@ test('a late photo waits in the gallery, and one press takes it in, even where p
     { ...action, id: 4, type: 'guess' as const, media: PHOTO.media },
   ];
   const gallery = [item('ben.1', 'ben', 'The cake', { media: 'cd'.repeat(32) })];
-  const decisions: unknown[] = [];
   server.on('GET /v1/hunts/{hunt}/gallery', () => ({ gallery }));
   server.on('GET /v1/hunts/{hunt}/late_play', () => ({
     teams: [{ team: 'ben', name: 'Ben', undecided: actions.length, actions }],
@@ -136,15 +135,9 @@ test('a late photo waits in the gallery, and one press takes it in, even where p
     silent_phones: [],
     implausible: [],
   }));
-  server.on('POST /v1/hunts/{hunt}/teams/{team}/late_play', ({ text }) => {
-    decisions.push(JSON.parse(text));
+  server.on('POST /v1/hunts/{hunt}/changes', () => {
     actions = [];
-    gallery.push(item('ben.2', 'ben', 'The gate'));
-    return { counted: 2, rejected: 0 };
-  });
-  server.on(`POST ${ITEM}/accept`, ({ params }) => {
-    decisions.push(params.item);
-    return Object.assign(gallery[1]!, { state: 'accepted' as const });
+    return changed();
   });
   await openConsole('h/old-town/gallery', { hunt: oldTown({ occasion: 'photos' }) });
   expect(screen.getByRole('region', { name: '1 photo arrived late' })).toHaveTextContent('not in the album or the zip');
@@ -152,7 +145,9 @@ test('a late photo waits in the gallery, and one press takes it in, even where p
 
   await press('Add to the album');
 
-  expect(decisions).toEqual([{ decision: 'accept', actions: [3, 4] }, 'ben.2']);
+  expect(server.bodies('POST /v1/hunts/{hunt}/changes')).toEqual([
+    { late_play: [{ team: 'ben', decision: 'accept', actions: [3, 4], accept_media: [PHOTO.media] }] },
+  ]);
   expect(screen.queryByRole('region', { name: /arrived late/ })).toBeNull();
 });
 
@@ -173,17 +168,17 @@ test('accepting a marked answer again says that its points stay, and sends only 
   const decision = { judge: 'Ada', at: at(0), mine: true, out_of: 10, bonus: 2 };
   const zero = item('ann.1', 'Ann', 'The essay', { form: 'text', text: 'Text.', state: 'accepted', decision });
   server.on('GET /v1/hunts/{hunt}/gallery', { gallery: [zero] });
-  server.on(`POST ${ITEM}/accept`, zero);
+  server.allow(DECIDE);
   await openGallery();
 
   await user.click(screen.getByRole('checkbox', { name: /Ann/ }));
   await press('Accept');
   expect(shown()).toContain('Already decided, and left with the same points: 1');
   expect(shown()).not.toContain('Accepted: 1');
-  expect(server.requests(`POST ${ITEM}/accept`)).toEqual([]);
+  expect(server.requests(DECIDE)).toEqual([]);
 
   await user.click(screen.getByRole('checkbox', { name: /Ann/ }));
   await user.type(screen.getByPlaceholderText(/optional/i), 'See me');
   await press('Accept');
-  expect(server.bodies(`POST ${ITEM}/accept`)).toMatchObject([{ text: 'See me', points: 0, bonus: 2 }]);
+  expect(server.last(DECIDE).body.decisions).toMatchObject([{ accept: { text: 'See me', points: 0, bonus: 2 } }]);
 });

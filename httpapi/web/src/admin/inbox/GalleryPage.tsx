@@ -8,19 +8,8 @@ import { Alert } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Field } from '../../ui/Field';
 import { Thumbnail } from '../../ui/Picture';
-import { Progress } from '../../ui/Progress';
 import { Segmented } from '../../ui/Segmented';
-import {
-  asApiError,
-  downloadUrl,
-  errorMessage,
-  useAction,
-  useHunt,
-  useQuery,
-  UserError,
-  useStaff,
-  type Hunt,
-} from '../data';
+import { downloadUrl, useAction, useHunt, useQuery, useStaff, type Hunt } from '../data';
 import { usesPhotos, sharesPhotos } from '../data/uses';
 import { Loaded, NumberInput, Page, Panel, Select, toast } from '../ui';
 import { MAX_MESSAGE } from './forms';
@@ -205,7 +194,6 @@ function Verdicts({ items, onDeselect }: { items: Item[]; onDeselect: (items: It
   const hunt = useHunt().id;
   const [note, setNote] = useState('');
   const [bonus, setBonus] = useState<number>();
-  const [progress, setProgress] = useState({ value: 0, max: 0 });
   const { busy, error, run } = useAction();
   const [shownError, setShownError] = useState(false);
   const isEmpty = items.length === 0;
@@ -215,24 +203,11 @@ function Verdicts({ items, onDeselect }: { items: Item[]; onDeselect: (items: It
   }
 
   async function decideAll(verdict: Verdict, key: string) {
-    let left = items.length;
-    let unchanged = 0;
-    let cause: unknown;
     setShownError(true);
-    for (const [value, item] of items.entries()) {
-      setProgress({ value, max: items.length });
-      try {
-        if (!(await overrule(hunt, item, verdict, key))) unchanged++;
-        onDeselect([item]);
-        left--;
-      } catch (failure) {
-        cause = failure;
-        if (asApiError(cause).transient) break;
-      }
-    }
-    if (left > 0) throw new UserError(words.failed({ n: left, reason: errorMessage(cause) }), { cause });
+    const n = await overrule(hunt, items, verdict, key);
+    onDeselect(items);
 
-    const n = items.length - unchanged;
+    const unchanged = items.length - n;
     const report = [
       n > 0 && words.done({ accepted: verdict.action === 'accept', n }),
       unchanged > 0 && words.unchanged({ n: unchanged }),
@@ -276,7 +251,6 @@ function Verdicts({ items, onDeselect }: { items: Item[]; onDeselect: (items: It
       >
         {text.accept}
       </Button>
-      {busy && <Progress {...progress} />}
       {shownError && <Alert>{error}</Alert>}
     </div>
   );

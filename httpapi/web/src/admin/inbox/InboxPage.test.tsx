@@ -242,8 +242,12 @@ test.each([
   const item = sendPhoto({ state: 'accepted', decision, reference: { points: current, hints: [] } });
   await openConsole('h/old-town/inbox');
 
-  await Promise.all([overrule('old-town', { ...item }, { action: 'accept', bonus: 5 }, 'key'), settle()]);
-  expect(server.bodies(`POST ${ITEM}/accept`)).toEqual([{ points, bonus: 5, replaces: at(0) }]);
+  const DECIDE = 'POST /v1/hunts/{hunt}/inbox:decide';
+  server.allow(DECIDE);
+  await Promise.all([overrule('old-town', [item], { action: 'accept', bonus: 5 }, 'key'), settle()]);
+  expect(server.last(DECIDE).body.decisions).toEqual([
+    { item: item.id, accept: { points, bonus: 5, replaces: at(0) } },
+  ]);
 });
 
 test('an item that another judge has claimed cannot be decided, and follows what happens to it', async () => {

@@ -6,13 +6,12 @@ import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
 import { Thumbnail } from '../../ui/Picture';
 import { Link } from '../../ui/router';
-import { inSteps, mediaUrl, useAction, useHunt, type Schemas } from '../data';
+import { changeHunt, mediaUrl, useAction, useHunt, type Schemas } from '../data';
 import { takesVideo } from '../data/uses';
-import { decideLatePlay, useLatePlay } from '../results/LatePlay';
+import { useLatePlay } from '../results/LatePlay';
 import { clueTitle } from '../teams/shared';
 import { Panel, toast } from '../ui';
 import './gallery.css';
-import { acceptWaiting } from './items';
 
 const words = inbox.gallery.late;
 
@@ -51,30 +50,26 @@ export function LatePhotos() {
   const waiting = photos.filter(({ dismissed }) => !dismissed);
   if (photos.length === 0) return null;
 
-  async function add(chosen: LatePhoto[]) {
-    let rejected = 0;
-    const steps = [...new Set(chosen.map(({ team }) => team))].flatMap((team) => {
+  async function add(chosen: LatePhoto[], key: string) {
+    const decisions = [...new Set(chosen.map(({ team }) => team))].map((team) => {
       const own = chosen.filter((photo) => photo.team === team);
       const actions = [...new Set(own.flatMap(({ ids }) => ids))];
-      const files = own.map(({ media }) => media);
-      return [
-        async () => (rejected += (await decideLatePlay(hunt.id, team, 'accept', actions)).rejected),
-        // Where photos need a judge, the organizer has just looked at these.
-        () => acceptWaiting(hunt, team, files),
-      ];
+      // Where photos need a judge, the organizer has just looked at these.
+      return { team, decision: 'accept' as const, actions, accept_media: own.flatMap(({ media }) => media ?? []) };
     });
-    await inSteps(...steps);
+    const { rejected } = (await changeHunt(hunt.id, { late_play: decisions }, key, { slow: true })).late_play;
     if (rejected > 0) toast(words.rejected({ n: rejected }), { tone: 'bad' });
     else toast(words.added({ n: chosen.length }));
   }
-  const leaveOut = ({ team, id }: LatePhoto) => decideLatePlay(hunt.id, team, 'dismiss', [id]);
+  const leaveOut = ({ team, id }: LatePhoto, key: string) =>
+    changeHunt(hunt.id, { late_play: [{ team, decision: 'dismiss', actions: [id] }] }, key);
 
   return (
     <Panel
       title={words.title({ n: photos.length })}
       actions={
         waiting.length > 1 && (
-          <Button variant="primary" icon={ImagePlus} busy={busy} onClick={() => run(() => add(waiting))}>
+          <Button variant="primary" icon={ImagePlus} busy={busy} onClick={() => run((key) => add(waiting, key))}>
             {words.addAll({ n: waiting.length })}
           </Button>
         )
@@ -109,12 +104,12 @@ export function LatePhotos() {
                   <Button
                     variant={waiting.length === 1 && !dismissed ? 'primary' : 'secondary'}
                     disabled={busy}
-                    onClick={() => run(() => add([photo]))}
+                    onClick={() => run((key) => add([photo], key))}
                   >
                     {words.add}
                   </Button>
                   {!dismissed && (
-                    <Button variant="quiet" disabled={busy} onClick={() => run(() => leaveOut(photo))}>
+                    <Button variant="quiet" disabled={busy} onClick={() => run((key) => leaveOut(photo, key))}>
                       {words.leaveOut}
                     </Button>
                   )}

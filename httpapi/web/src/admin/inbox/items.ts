@@ -1,6 +1,6 @@
 /** The inbox's requests. */
 
-import { api, apiUrl, body, newKey, type Hunt, type Schemas } from '../data';
+import { api, apiUrl, body, LONG_TIMEOUT, withTimeout, type Hunt, type Schemas } from '../data';
 
 export type Item = Schemas['InboxItem'];
 export type Detail = Schemas['InboxDetail'];
@@ -64,21 +64,29 @@ export function decide(hunt: string, item: string, { action, ...fields }: Decisi
 }
 
 /**
- * Accepts or rejects an item. The same request reverses the decision that the item shows, if that differs, so a failure
- * changes nothing. The key is that of the whole selection. It returns false if the item already had the decision.
+ * Accepts or rejects items, all or none. The same request reverses the decisions that they show, if those differ. It
+ * returns the number of items that did not have the decision yet.
  */
-export async function overrule(hunt: string, item: Item, decision: Verdict, key: string): Promise<boolean> {
-  const accepts = decision.action === 'accept';
+export async function overrule(hunt: string, items: Item[], verdict: Verdict, key: string): Promise<number> {
+  const decisions = (await Promise.all(items.map((item) => decisionOn(hunt, item, verdict)))).flat();
+  const params = { path: { hunt }, header: { 'Idempotency-Key': key } };
+  const request = { params, body: { decisions }, ...withTimeout(LONG_TIMEOUT) };
+  if (decisions.length > 0) await api.POST('/v1/hunts/{hunt}/inbox:decide', request);
+  return decisions.length;
+}
+
+/** Returns the decision that gives an item a verdict, or none if it already has that. */
+async function decisionOn(hunt: string, item: Item, verdict: Verdict): Promise<Schemas['ItemDecision'][]> {
+  const accepts = verdict.action === 'accept';
   const earlier = item.state === (accepts ? 'accepted' : 'rejected') ? item.decision : undefined;
-  const text = (accepts ? decision.text : decision.reason) ?? earlier?.text;
-  const bonus = accepts ? (decision.bonus ?? earlier?.bonus) : undefined;
-  if (earlier && text === earlier.text && (bonus ?? 0) === (earlier.bonus ?? 0)) return false;
+  const text = (accepts ? verdict.text : verdict.reason) ?? earlier?.text;
+  const bonus = accepts ? (verdict.bonus ?? earlier?.bonus) : undefined;
+  if (earlier && text === earlier.text && (bonus ?? 0) === (earlier.bonus ?? 0)) return [];
 
   // A new bonus or note leaves the rest of a judge's decision as it is, including a part of the points.
-  const kept = accepts ? { points: await givenPoints(hunt, item), ...decision, text, bonus } : decision;
-  // A key belongs to a team, so the item's number within its team makes it unique.
-  await decide(hunt, item.id, { ...kept, replaces: item.decision?.at }, `${key}-${item.id.split('.').at(-1)}`);
-  return true;
+  const replaces = item.decision?.at;
+  if (!accepts) return [{ item: item.id, reject: { reason: verdict.reason, replaces } }];
+  return [{ item: item.id, accept: { points: await givenPoints(hunt, item), text, bonus, replaces } }];
 }
 
 /** Keeps a photo from other teams and the big screen, or shares it again. */
@@ -103,14 +111,4 @@ export function fileUrl(hunt: string, item: string, media: string): string {
 /** Returns another judge's claim on an item, unless it has expired. */
 export function foreignClaim({ claim }: Item, now: number): Item['claim'] {
   return claim && !claim.mine && Date.parse(claim.expires_at) > now ? claim : undefined;
-}
-
-/** Accepts a team's photos with these media ids, if they wait for a judge. */
-export async function acceptWaiting(hunt: Hunt, team: string, media: (string | undefined)[]): Promise<void> {
-  const params = { path: { hunt: hunt.id }, query: { team, page_size: 1000 } };
-  const { gallery } = await body(api.GET('/v1/hunts/{hunt}/gallery', { params }));
-  for (const item of gallery) {
-    const isNamed = item.media && media.includes(item.media);
-    if (isNamed && awaitsJudge(hunt, item)) await overrule(hunt.id, item, { action: 'accept' }, newKey());
-  }
 }

@@ -1,16 +1,26 @@
 import { expect, test } from 'vitest';
-import { example, expectAccessible, fill, problem, server } from '../../testing';
-import { allowLivePage, button, field, oldTown, openConsole, press, serveHunt, shown } from '../../testing/console';
+import { example, expectAccessible, fill, server } from '../../testing';
+import {
+  allowLivePage,
+  button,
+  changed,
+  field,
+  oldTown,
+  openConsole,
+  press,
+  serveHunt,
+  shown,
+} from '../../testing/console';
+
+const CHANGE = 'POST /v1/hunts/{hunt}/changes';
 
 test('a trial goes back to draft, which discards its guesses and its open question', async () => {
-  let hunt = oldTown();
+  const hunt = oldTown();
   const stats = example('GET /v1/hunts/{hunt}/stats', { submissions: { correct: 1, incorrect: 1 } });
   server.on('GET /v1/hunts/{hunt}/stats', stats);
-  server.on('POST /v1/hunts/{hunt}/state', ({ body }) => (hunt = serveHunt({ ...hunt, ...body })));
-  server.on('POST /v1/hunts/{hunt}/reset', () => {
-    if (hunt.state !== 'draft') return problem(409, 'conflict');
+  server.on(CHANGE, () => {
     server.on('GET /v1/hunts/{hunt}/inbox', { inbox: [], open: 0 });
-    return { teams: 2, done: true };
+    return changed(serveHunt({ ...hunt, state: 'draft' }));
   });
   allowLivePage();
   await openConsole('h/old-town/live', { hunt });
@@ -26,7 +36,9 @@ test('a trial goes back to draft, which discards its guesses and its open questi
 
   await fill(field('Type old-town to confirm'), 'old-town');
   await press('Back to draft');
-  expect(server.bodies('POST /v1/hunts/{hunt}/state')).toEqual([{ state: 'draft' }]);
+  expect(server.requests(CHANGE)).toMatchObject([
+    { query: { confirm: 'true' }, body: { state: 'draft', reset: true } },
+  ]);
   expect(shown()).toContain('All play was discarded.');
   expect(shown()).toMatch(/of 2 teams have joined/);
   expect(document.title).not.toMatch(/^\(/);

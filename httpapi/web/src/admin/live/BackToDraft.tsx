@@ -1,7 +1,7 @@
 import { useState } from 'preact/compat';
 import { live } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
-import { api, asApiError, body, LONG_TIMEOUT, useHunt, useQuery, withTimeout } from '../data';
+import { api, body, changeHunt, useHunt, useQuery } from '../data';
 import { ConfirmAction, toast } from '../ui';
 
 const t = live.reset;
@@ -16,22 +16,8 @@ export function BackToDraftDialog({ onClose }: { onClose: () => void }) {
   const guesses = Object.values(stats.data?.submissions ?? {}).reduce((sum, n) => sum + n, 0);
 
   async function reset(key: string) {
-    const params = { path, header: { 'Idempotency-Key': key } };
-    const step = async (page_token?: string) => {
-      const request = { params, body: { page_token }, ...withTimeout(LONG_TIMEOUT) };
-      return (await body(api.POST('/v1/hunts/{hunt}/reset', request))).next_page_token;
-    };
-
-    // Play is stopped only after the server has asked for a draft. This dialog has confirmed the loss of all results.
-    let next = await step().catch(async (cause) => {
-      if (asApiError(cause).problem.code !== 'conflict') throw cause;
-      await api.POST('/v1/hunts/{hunt}/state', {
-        params: { path, query: { confirm: true } },
-        body: { state: 'draft' },
-      });
-      return step();
-    });
-    while (next) next = await step(next);
+    // This dialog has confirmed the loss of all results.
+    await changeHunt(id, { state: 'draft', reset: true }, key, { confirm: true, slow: true });
     toast(t.done);
   }
   return (

@@ -1,10 +1,23 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { Hunt } from '../../data/model';
-import { advance, at, example, expectAccessible, fill, HOUR, MINUTE, screen, server, user } from '../../testing';
+import {
+  advance,
+  at,
+  example,
+  expectAccessible,
+  fill,
+  HOUR,
+  MINUTE,
+  networkError,
+  screen,
+  server,
+  user,
+} from '../../testing';
 import {
   allowLivePage,
   allowResultsPage,
   button,
+  changed,
   field,
   NO_LATE_PLAY,
   oldTown,
@@ -14,6 +27,7 @@ import {
   shown,
 } from '../../testing/console';
 
+const CHANGE = 'POST /v1/hunts/{hunt}/changes';
 const REHEARSE = 'POST /v1/hunts:rehearse';
 const RESCHEDULE = 'POST /v1/hunts:reschedule';
 const STATE = 'POST /v1/hunts/{hunt}/state';
@@ -26,6 +40,11 @@ function change(fields: Partial<Hunt>): Hunt {
 
 beforeEach(() => {
   server.on(STATE, ({ body }) => change(body));
+  server.on(CHANGE, ({ body: { state = hunt.state, start, freeze } }) =>
+    changed(
+      change({ state, starts_at: start?.at ?? hunt.starts_at, ...(freeze && { frozen: true, freeze_at: at(0) }) }),
+    ),
+  );
   server.on('PUT /v1/hunts/{hunt}', ({ body }) => {
     const document = body as NonNullable<Hunt['document']>;
     return change({ document, starts_at: document.starts_at, ends_at: document.ends_at });
@@ -73,12 +92,12 @@ test('Start now moves all times of an old hunt, and rehearses what it saves', as
   const rehearsed = server.last(REHEARSE).body.document as NonNullable<Hunt['document']>;
   await press('Start now');
 
-  for (const document of [rehearsed, hunt.document!]) {
-    const start = Date.parse(document.starts_at!);
-    expect(Math.abs(start - Date.now())).toBeLessThan(MINUTE);
-    expect(Date.parse(document.clues![0]!.closes_at!) - start).toBe(HOUR);
-    expect(Date.parse(document.ends_at!) - start).toBe(6 * HOUR);
-  }
+  const start = Date.parse(rehearsed.starts_at!);
+  expect(Math.abs(start - Date.now())).toBeLessThan(MINUTE);
+  expect(Date.parse(rehearsed.clues![0]!.closes_at!) - start).toBe(HOUR);
+  expect(Date.parse(rehearsed.ends_at!) - start).toBe(6 * HOUR);
+  expect(Math.abs(Date.parse(hunt.starts_at!) - start)).toBeLessThan(MINUTE);
+  expect(server.bodies(CHANGE)).toMatchObject([{ start: { move_times: true, assumed_start: times.starts_at } }]);
   expect(hunt.state).toBe('open');
 });
 
@@ -91,7 +110,7 @@ test('a draft that was planned for later is started now, and keeps its end', asy
   expect(server.last(REHEARSE).body.document).toMatchObject({ ends_at: at(2 * HOUR) });
   await press('Start now');
 
-  expect(hunt).toMatchObject({ state: 'open', ends_at: at(2 * HOUR) });
+  expect(server.bodies(CHANGE)).toEqual([{ state: 'open', start: { at: hunt.starts_at } }]);
   expect(Date.parse(hunt.starts_at!)).toBeLessThanOrEqual(Date.now());
   expect(button('Pause')).toBeVisible();
 });
@@ -103,16 +122,15 @@ test('a draft whose start has come, as that of the next class has, says how to s
 });
 
 test('a pause announces its reason, and play is resumed', async () => {
-  server.allow('POST /v1/hunts/{hunt}/notices');
   await openLive();
 
   await press('Pause');
-  await fill(field('Reason'), 'Thunder');
+  await fill(field('Reason'), 'Thunder *now*');
   await press('Pause');
-  expect(server.bodies('POST /v1/hunts/{hunt}/notices')).toEqual([{ text: 'Thunder' }]);
+  expect(server.bodies(CHANGE)).toEqual([{ state: 'paused', reason: 'Thunder *now*', notice: 'Thunder \\*now\\*' }]);
 
   await press('Resume');
-  expect(server.bodies(STATE)).toEqual([{ state: 'paused', reason: 'Thunder' }, { state: 'open' }]);
+  expect(server.bodies(STATE)).toEqual([{ state: 'open' }]);
   expect(button('Pause')).toBeVisible();
 });
 
@@ -130,7 +148,6 @@ test('a start that is scheduled after the first team’s moves the teams’ star
   server.on('GET /v1/hunts/{hunt}/teams', {
     teams: [example('GET /v1/hunts/{hunt}/teams/{team}', { starts_at: at(HOUR) })],
   });
-  server.allow('POST /v1/hunts/{hunt}/teams:shift');
   await openLive({ state: 'draft', time_zone: 'Asia/Tokyo' });
 
   // It is 12:05 in Tokyo.
@@ -144,12 +161,26 @@ test('a start that is scheduled after the first team’s moves the teams’ star
   await press('Schedule');
 
   expect(hunt).toMatchObject({ state: 'open', starts_at: at(90 * MINUTE) });
-  expect(server.bodies('POST /v1/hunts/{hunt}/teams:shift')).toEqual([{ by: '1800s' }]);
+  expect(server.bodies(CHANGE)).toMatchObject([{ shift: '1800s' }]);
   expect(shown()).toContain('until the start');
 });
 
+test('after a lost response, the dialog only repeats the request that may have moved the starts', async () => {
+  server.on('GET /v1/hunts/{hunt}/starts', { teams: 5, first: at(-HOUR), last: at(-HOUR) });
+  server.on(CHANGE, networkError);
+  await openLive({ state: 'draft' });
+  await press('Start now');
+  await press('Start now');
+  expect(field(/^Move the starts of 5 teams/)).toBeDisabled();
+
+  await advance(MINUTE);
+  await press('Start now');
+
+  const [first, second] = server.requests(CHANGE).map(({ body, headers }) => [body, headers.get('Idempotency-Key')]);
+  expect(second).toEqual(first);
+});
+
 test('a hunt ends with its results held, until they are published', async () => {
-  server.on('POST /v1/hunts/{hunt}/freeze', () => change({ frozen: true, freeze_at: at(0) }));
   server.on('POST /v1/hunts/{hunt}/reveal', () => change({ frozen: false }));
   await openLive({ place_requires: 'finish' });
 
@@ -157,7 +188,7 @@ test('a hunt ends with its results held, until they are published', async () => 
   expect(shown()).toContain('2 teams have not finished');
   await user.click(field(/^Hold the results/));
   await press('End the hunt');
-  expect(hunt).toMatchObject({ state: 'closed', frozen: true });
+  expect(server.bodies(CHANGE)).toEqual([{ state: 'closed', freeze: true, reveal: 'manual' }]);
 
   allowResultsPage();
   await user.click(screen.getByRole('link', { name: 'Reveal' }));
@@ -177,8 +208,6 @@ test('before the end of a hunt with offline play, the dialog says that the phone
 });
 
 test('Reopen counts the time since End as a pause', async () => {
-  const PAUSES = 'POST /v1/hunts/{hunt}/pauses';
-  server.on(PAUSES, () => hunt);
   await openLive({ state: 'closed', stopped_at: at(-HOUR), pauses: [] });
 
   await press('Reopen');
@@ -186,8 +215,8 @@ test('Reopen counts the time since End as a pause', async () => {
   await expectAccessible();
   await press('Reopen');
 
-  expect(server.bodies(PAUSES)).toEqual([{ from: at(-HOUR), until: expect.stringContaining('2026-01-02T03:0') }]);
-  expect(hunt.state).toBe('open');
+  const pause = { from: at(-HOUR), until: expect.stringContaining('2026-01-02T03:0') };
+  expect(server.bodies(CHANGE)).toEqual([{ state: 'open', pause }]);
 });
 
 test('End offers the photos, and says when they are erased', async () => {

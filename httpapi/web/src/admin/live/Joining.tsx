@@ -62,7 +62,7 @@ export function Joining({ report, lobby }: { report?: Progress; lobby: boolean }
         </div>
       </section>
       {/* Cards prevent a second attempt only if the shared code stops working. */}
-      {pasting && <PasteDialog onAdded={() => setJoining(hunt.id, false)} onClose={() => setPasting(false)} />}
+      {pasting && <PasteDialog closesJoining onClose={() => setPasting(false)} />}
     </>
   );
 }

@@ -21,7 +21,7 @@ const MAX_MATCHES = 50;
 const MAX_NAMES = 3;
 
 /** Sends a notice, whose text teams see as it was typed. */
-export async function announce(hunt: string, notice: Schemas['NewNotice'], key: string): Promise<void> {
+async function announce(hunt: string, notice: Schemas['NewNotice'], key: string): Promise<void> {
   const params = { path: { hunt }, header: { 'Idempotency-Key': key } };
   await api.POST('/v1/hunts/{hunt}/notices', { params, body: { ...notice, text: toMarkdown(notice.text) } });
 }

@@ -7,8 +7,9 @@ import { AccessDialog } from '../ui/AccessDialog';
 export function ScreensDialog({ onClose }: { onClose: () => void }) {
   const hunt = useHunt();
   const path = { hunt: hunt.id };
-  async function create(name: string) {
-    const created = await body(api.POST('/v1/hunts/{hunt}/displays', { params: { path }, body: { name } }));
+  async function create(name: string, key: string) {
+    const params = { path, header: { 'Idempotency-Key': key } };
+    const created = await body(api.POST('/v1/hunts/{hunt}/displays', { params, body: { name } }));
     // The token is in the fragment, which browsers do not send to servers.
     return { ...created, url: `${shareUrl(hunt)}/board#token=${created.token}` };
   }

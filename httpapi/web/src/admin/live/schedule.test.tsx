@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { at, dialog, screen, server, textOf } from '../../testing';
-import { allowLivePage, oldTown, openConsole, press, serveHunt, shown } from '../../testing/console';
+import { allowLivePage, changed, oldTown, openConsole, press, serveHunt, shown } from '../../testing/console';
 
 test.each([
   { clock: undefined, warns: true },
@@ -58,13 +58,14 @@ test.each([
 
 test('a freeze outlasts the end of the hunt', async () => {
   const frozen = oldTown({ frozen: true, freeze_at: at(0) });
-  server.on('POST /v1/hunts/{hunt}/freeze', () => serveHunt(frozen));
+  server.on('POST /v1/hunts/{hunt}/changes', () => changed(serveHunt(frozen)));
   server.on('POST /v1/hunts/{hunt}/state', ({ body }) => serveHunt({ ...frozen, ...body }));
   allowLivePage();
   await openConsole('h/old-town/live');
 
   await press('Freeze');
   await press('Freeze now');
+  expect(server.bodies('POST /v1/hunts/{hunt}/changes')).toEqual([{ freeze: true, reveal: 'manual' }]);
   expect(shown()).toContain('Leaderboard frozen since');
 
   await press('End');

@@ -10,18 +10,19 @@ import { Field } from '../../ui/Field';
 import { Link } from '../../ui/router';
 import {
   api,
+  changeHunt,
   editHunt,
-  inSteps,
   useHunt,
   useNow,
   useQuery,
   UserError,
-  type HuntDocument,
+  type Hunt,
+  type HuntChange,
   type Schemas,
   type Team,
 } from '../data';
-import { Canceled } from '../data/confirmation';
 import { sentence } from '../data/errors';
+import { toMarkdown } from '../data/typed';
 import { usesOpenAnswers, sharesPhotos } from '../data/uses';
 import { asText, type JsonObject } from '../editor/json';
 import { RehearsalFindings } from '../editor/Rehearsal';
@@ -35,7 +36,6 @@ import { PackSummary } from '../teams/Packs';
 import { ShiftStarts, useShift } from '../teams/ShiftStarts';
 import { MINUTE, nextMultiple, shiftFor, timeOf, timestamp } from '../teams/starts';
 import { Checkbox, FormDialog, NumberInput, TimeInput, toast } from '../ui';
-import { announce } from './Notices';
 import { SheetsReminder } from './SheetsReminder';
 
 const MAX_MINUTES = 7 * 24 * 60;
@@ -45,20 +45,25 @@ interface Props {
   onClose: () => void;
 }
 
-export async function setState(hunt: string, state: Schemas['HuntState']['state'], reason?: string): Promise<void> {
-  const { data } = await api.POST('/v1/hunts/{hunt}/state', { params: { path: { hunt } }, body: { state, reason } });
-  // The dialogs show the other warnings before the hunt opens.
-  const warning = data?.warnings?.find(({ path }) => path === 'state');
+/** The dialogs show the other warnings before the hunt opens. */
+function warnOfState({ warnings }: Hunt): void {
+  const warning = warnings?.find(({ path }) => path === 'state');
   if (warning) toast(sentence(warning.detail), { tone: 'bad' });
 }
 
-/** Opens the hunt as the last step of a dialog. If the user cancels that, `saved` says what the earlier steps did. */
-async function openAfter(hunt: string, saved: string | false): Promise<void> {
-  try {
-    await setState(hunt, 'open');
-  } catch (cause) {
-    throw cause instanceof Canceled && saved ? new UserError(saved) : cause;
-  }
+export async function setState(hunt: string, state: Schemas['HuntState']['state'], reason?: string): Promise<void> {
+  const { data } = await api.POST('/v1/hunts/{hunt}/state', { params: { path: { hunt } }, body: { state, reason } });
+  warnOfState(data!);
+}
+
+/**
+ * Sets a hunt's state together with other changes, which are undefined if they are not wanted. A state alone takes the
+ * route that every node has, so that a hunt can be started, paused and ended at any moment of an upgrade.
+ */
+export async function changeState(hunt: string, change: HuntChange, key: string): Promise<void> {
+  const { state, reason, ...others } = change;
+  if (state && Object.values(others).every((other) => other === undefined)) return setState(hunt, state, reason);
+  warnOfState((await changeHunt(hunt, change, key)).hunt);
 }
 
 /**
@@ -66,7 +71,7 @@ async function openAfter(hunt: string, saved: string | false): Promise<void> {
  * hunt's or the first team's. It returns the offers to move the hunt's other times and the teams' starts along with it.
  */
 function useOpening(chosen?: number, defaultZone?: string) {
-  // The offers describe the hunt as it was at first, also if an attempt has failed halfway.
+  // The offers describe the hunt as it was at first, also after an attempt whose outcome is unknown.
   const [hunt] = useState(useHunt());
   const { id, state, starts_at, ends_at, document: original = { id } } = hunt;
   const [now] = useState(serverClock.now());
@@ -97,22 +102,21 @@ function useOpening(chosen?: number, defaultZone?: string) {
   const end = movesTimes ? movedEnd : timeOf(ends_at);
   const endsFirst = end <= to;
 
-  /** Returns a document with the new schedule. A second call changes nothing, because the start has then moved. */
+  /** Returns a document with the new schedule. */
   async function withSchedule(document: JsonObject): Promise<JsonObject> {
     if (movesTimes) return (await moveTimes(document)).document;
     return { time_zone: defaultZone, ...document, starts_at: timestamp(to) };
   }
 
-  // The hunt's times come first. They may need a confirmation, and after Cancel no team's start must have moved.
-  async function open(setsStart: boolean) {
-    const saveTimes = () =>
-      editHunt(id, async (document) => Object.assign(document, await withSchedule(document as JsonObject)));
-    const savesTimes = setsStart || movesTimes || teamsMove !== 0;
-    await inSteps(
-      (setsStart || movesTimes) && saveTimes,
-      shift.isDue() && shift.apply,
-      state === 'draft' && (() => openAfter(id, savesTimes && live.schedule.stillDraft)),
-    );
+  function open(setsStart: boolean) {
+    const start = { at: timestamp(to), time_zone: defaultZone };
+    const withTimes = { ...start, move_times: true, assumed_start: timestamp(to - by) };
+    const change: HuntChange = {
+      state: state === 'draft' ? 'open' : undefined,
+      start: movesTimes ? withTimes : setsStart ? start : undefined,
+      shift: shift.duration,
+    };
+    return shift.send((key) => changeState(id, change, key));
   }
 
   // A hunt that is opened without a start is rehearsed with one too, because its teams start at that time.
@@ -135,15 +139,17 @@ function useOpening(chosen?: number, defaultZone?: string) {
       <ReviewNotice hunt={hunt} />
       <ShiftStarts shift={shift} />
       {hasOtherTimes && (preview.data || preview.error) && (
-        <Checkbox
-          label={live.schedule.moveTimes({
-            duration: format.duration(nextMultiple(Math.abs(by), MINUTE)),
-            later: by > 0,
-          })}
-          hint={newEnd || live.schedule.moveTimesHelp}
-          value={wanted}
-          onChange={setWanted}
-        />
+        <fieldset disabled={shift.locked}>
+          <Checkbox
+            label={live.schedule.moveTimes({
+              duration: format.duration(nextMultiple(Math.abs(by), MINUTE)),
+              later: by > 0,
+            })}
+            hint={newEnd || live.schedule.moveTimesHelp}
+            value={wanted}
+            onChange={setWanted}
+          />
+        </fieldset>
       )}
       {endsFirst && <Callout tone="warn">{live.schedule.ended({ time: format.time(end) })}</Callout>}
       {ranksByArrival && <Callout tone="info">{teams.packs.arrivalCounts}</Callout>}
@@ -152,7 +158,8 @@ function useOpening(chosen?: number, defaultZone?: string) {
       )}
     </>
   );
-  return { from, to, ownStarts: !!shift.starts?.teams, loading: shift.loading, endsFirst, isBlocked, offers, open };
+  const { loading, locked } = shift;
+  return { from, to, ownStarts: !!shift.starts?.teams, loading, locked, endsFirst, isBlocked, offers, open };
 }
 
 export function StartDialog({ onClose }: Props) {
@@ -184,7 +191,15 @@ export function ScheduleDialog({ onClose }: Props) {
   const t = live.schedule;
   const [{ state }] = useState(useHunt());
   const [chosen, setChosen] = useState<number>();
-  const { to: start, loading, endsFirst, isBlocked, offers, open } = useOpening(chosen, knownZone(browserZone()));
+  const {
+    to: start,
+    loading,
+    locked,
+    endsFirst,
+    isBlocked,
+    offers,
+    open,
+  } = useOpening(chosen, knownZone(browserZone()));
   if (loading) return null;
   async function schedule() {
     if (start <= serverClock.now()) throw new UserError(t.past);
@@ -200,7 +215,9 @@ export function ScheduleDialog({ onClose }: Props) {
       onSubmit={schedule}
       onClose={onClose}
     >
-      <TimeInput label={t.start} hint={t.help} required initial={start} onChange={setChosen} />
+      <fieldset disabled={locked}>
+        <TimeInput label={t.start} hint={t.help} required initial={start} onChange={setChosen} />
+      </fieldset>
       <SheetsReminder />
       {offers}
     </FormDialog>
@@ -214,10 +231,8 @@ export function PauseDialog({ onClose }: Props) {
   const [announcing, setAnnouncing] = useState(true);
   async function pause(key: string) {
     const text = reason.trim();
-    await inSteps(
-      () => setState(hunt.id, 'paused', text),
-      announcing && !!text && (() => announce(hunt.id, { text }, key)),
-    );
+    const notice = announcing && text ? toMarkdown(text) : undefined;
+    await changeState(hunt.id, { state: 'paused', reason: text, notice }, key);
     toast(t.done);
   }
   return (
@@ -245,11 +260,9 @@ export function ReopenDialog({ onClose }: Props) {
   const until = () => Math.min(serverClock.earliest(), timeOf(ends_at) || Infinity);
   const hasGap = from < until() && pauses.every((pause) => pause.until);
 
-  // The pause comes first, so that no team is over its limit when play continues.
-  async function reopen() {
-    const request = () => ({ params: { path: { hunt: id } }, body: { from: stopped_at!, until: timestamp(until()) } });
-    const addPause = () => api.POST('/v1/hunts/{hunt}/pauses', request());
-    await inSteps(hasGap && asPause && addPause, () => openAfter(id, hasGap && asPause && t.stillEnded));
+  async function reopen(key: string) {
+    const pause = hasGap && asPause ? { from: stopped_at!, until: timestamp(until()) } : undefined;
+    await changeState(id, { state: 'open', pause }, key);
     toast(live.resume.done);
   }
   return (
@@ -321,19 +334,12 @@ export function ExtendDialog({ onClose }: Props) {
   );
 }
 
-async function freeze(hunt: string, document: HuntDocument | undefined, reveal: 'manual' | 'at_end'): Promise<void> {
-  const setReveal = () => editHunt(hunt, (latest) => (latest.reveal = reveal));
-  await inSteps((document?.reveal ?? 'manual') !== reveal && setReveal, () =>
-    api.POST('/v1/hunts/{hunt}/freeze', { params: { path: { hunt } }, body: {} }),
-  );
-}
-
 export function FreezeDialog({ onClose }: Props) {
   const t = live.freeze;
-  const { id: hunt, document, privacy } = useHunt();
+  const { id: hunt, privacy } = useHunt();
   const [manual, setManual] = useState(true);
-  async function submit() {
-    await freeze(hunt, document, manual ? 'manual' : 'at_end');
+  async function submit(key: string) {
+    await changeHunt(hunt, { freeze: true, reveal: manual ? 'manual' : 'at_end' }, key);
     toast(t.done);
   }
   return (
@@ -375,8 +381,8 @@ export function EndDialog({ totals, onClose }: Props) {
   const canHold = !held && leaderboard !== 'none';
   const hold = canHold && (choice ?? (photos > 0 || staffClues > 0));
 
-  async function end() {
-    await inSteps(hold && (() => freeze(id, document, 'manual')), () => setState(id, 'closed'));
+  async function end(key: string) {
+    await changeState(id, { state: 'closed', ...(hold && { freeze: true, reveal: 'manual' }) }, key);
     toast(hold || held ? t.doneHeld : t.done);
   }
   return (

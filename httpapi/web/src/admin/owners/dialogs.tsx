@@ -41,8 +41,9 @@ export function InviteDialog({ owner, onClose }: { owner?: Owner; onClose: () =>
   const [name, setName] = useState('');
   const [invitation, setInvitation] = useState<Schemas['Invitation']>();
   const created = useRef(false); // the form also closes after a success, and the link must then stay
-  async function invite() {
-    setInvitation(await body(api.POST('/v1/owners:invite', { body: owner ? { owner: owner.id } : { name } })));
+  async function invite(key: string) {
+    const params = { header: { 'Idempotency-Key': key } };
+    setInvitation(await body(api.POST('/v1/owners:invite', { params, body: owner ? { owner: owner.id } : { name } })));
     created.current = true;
   }
 

@@ -1,22 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Schemas } from '../../data/model';
-import {
-  advance,
-  at,
-  expectAccessible,
-  fill,
-  fireEvent,
-  MINUTE,
-  problem,
-  rows,
-  screen,
-  server,
-  settle,
-  user,
-} from '../../testing';
+import { advance, at, expectAccessible, fireEvent, MINUTE, problem, rows, screen, server, settle } from '../../testing';
 import {
   allowLivePage,
   button,
+  changed,
   changesResults,
   choose,
   field,
@@ -32,8 +20,7 @@ import { api } from '../data';
 import { attempt } from '../ui';
 
 const SAVE = 'PUT /v1/hunts/{hunt}';
-const STATE = 'POST /v1/hunts/{hunt}/state';
-const EDIT_TEAM = 'PATCH /v1/hunts/{hunt}/teams/{team}';
+const CHANGE = 'POST /v1/hunts/{hunt}/changes';
 const REMOVE_PAUSE = 'DELETE /v1/hunts/{hunt}/pauses';
 
 function row(name: string, before: Partial<Schemas['Place']>, after: typeof before): Schemas['PlaceChange'] {
@@ -181,55 +168,20 @@ test('an unknown effect is said to be unknown, and simultaneous requests are dec
   expect(document.querySelector('.snackbar')).toBeNull();
 });
 
-test('a canceled schedule moves no team, and a canceled opening says what has been saved', async () => {
-  const SHIFT = 'POST /v1/hunts/{hunt}/teams:shift';
-  const starts_at = at(60 * MINUTE);
-  const hunt = oldTown({ state: 'draft', starts_at, ends_at: undefined }, { starts_at, ends_at: undefined });
-  allowLivePage();
-  server.allow('POST /v1/hunts:rehearse', SHIFT);
-  server.on('POST /v1/hunts:reschedule', { document: hunt.document!, other_times: 0 });
-  server.on('GET /v1/hunts/{hunt}/starts', { teams: 2, first: starts_at, last: starts_at });
-  server.on('GET /v1/hunts/{hunt}/teams', { teams: [] });
-  server.on(SAVE, ({ query }) => (query.confirm ? hunt : changesResults(NEW_WINNER)));
-  server.on(STATE, changesResults(NEW_WINNER));
-  await openConsole('h/old-town/live', { hunt });
-  await press('Start now');
-
-  await press('Start now');
-  await press('Cancel');
-  expect([...server.requests(SHIFT), ...server.requests(STATE)]).toEqual([]);
-  expect(screen.queryByRole('alert')).toBeNull();
-
-  await press('Start now');
-  await press('Change the results');
-  await press('Cancel');
-  expect(server.requests(SHIFT)).toHaveLength(1);
-  expect(shown()).toContain('The new times are saved, but the hunt is still a draft.');
-});
-
-test('a plan of starts asks once for all teams, and Cancel leaves every start as it was', async () => {
-  const before = { ants: at(30 * MINUTE), bees: '', foxes: '', owls: '' };
-  const starts: Record<string, string> = { ...before };
-  const teams = [team('Ants', { starts_at: before.ants }), team('Bees'), team('Foxes'), team('Owls')];
-  server.on('GET /v1/hunts/{hunt}/teams', { teams });
-  server.on(EDIT_TEAM, ({ params, query, body }) => {
-    const effect = NEW_WINNER.filter(({ team }) => team === params.team);
-    if (effect.length > 0 && query.confirm !== 'true') return changesResults(effect);
-    starts[params.team!] = body.starts_at!;
-    return team(params.team!);
-  });
-  await openConsole('h/old-town/teams', { hunt: oldTown({ state: 'draft', time_zone: 'Asia/Tokyo' }) });
+test('a plan of starts asks once for all teams, and Cancel sends nothing more', async () => {
+  server.on('GET /v1/hunts/{hunt}/teams', { teams: ['Ants', 'Bees', 'Foxes', 'Owls'].map((name) => team(name)) });
+  server.on(CHANGE, ({ query }) => (query.confirm ? changed() : changesResults(NEW_WINNER)));
+  await openConsole('h/old-town/teams', { hunt: oldTown({ state: 'draft' }) });
   await choose('Starts', 'Plan the starts');
-  await fill(field('First start (Tokyo time)'), '2026-01-02T13:05');
-  await user.selectOptions(field('Order'), 'name');
 
   await press('Set 4 starts');
   expect(rows(front())).toHaveLength(2);
   await press('Cancel');
-  expect(starts).toEqual(before);
+  expect(server.requests(CHANGE)).toHaveLength(1);
+  expect(screen.queryByRole('alert')).toBeNull();
 
   await press('Set 4 starts');
   await press('Change the results');
-  expect(Object.values(starts)).toEqual([60, 65, 70, 75].map((minutes) => at(minutes * MINUTE)));
+  expect(server.last(CHANGE).body.update_teams).toHaveLength(4);
   expect(screen.queryByRole('dialog')).toBeNull();
 });

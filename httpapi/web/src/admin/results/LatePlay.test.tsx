@@ -4,6 +4,7 @@ import { advance, at, expectAccessible, MINUTE, rows, screen, SECOND, server, us
 import {
   allowResultsPage,
   button,
+  changed,
   field,
   front,
   NO_LATE_PLAY,
@@ -14,7 +15,7 @@ import {
 } from '../../testing/console';
 
 const REPORT = 'GET /v1/hunts/{hunt}/late_play';
-const DECIDE = 'POST /v1/hunts/{hunt}/teams/{team}/late_play';
+const DECIDE = 'POST /v1/hunts/{hunt}/changes';
 const PREVIEW = 'POST /v1/hunts/{hunt}/results/preview';
 
 /** Returns the report after two guesses of the Otters have arrived, when the solutions were public. */
@@ -65,7 +66,7 @@ test('play after the solutions is not selected, and can be dismissed', async () 
   server.on(REPORT, twoGuesses(false));
   server.on(DECIDE, () => {
     server.on(REPORT, twoGuesses(true));
-    return { counted: 0, rejected: 0 };
+    return changed();
   });
   await openResults();
 
@@ -76,7 +77,7 @@ test('play after the solutions is not selected, and can be dismissed', async () 
   expect(button('Dismiss all')).toHaveClass('secondary');
 
   await press('Dismiss all');
-  expect(server.bodies(DECIDE)).toMatchObject([{ decision: 'dismiss', actions: [1, 2] }]);
+  expect(server.bodies(DECIDE)).toEqual([{ late_play: [{ team: 'otters', decision: 'dismiss', actions: [1, 2] }] }]);
   expect(shown()).toContain('You have dismissed late play of 1 team.');
 });
 
@@ -86,7 +87,7 @@ test('play that was dismissed can still be accepted', async () => {
     const leaderboard = [{ rank: 1, team: 'otters', name: 'Otters', score: 30, solves: 2 }];
     server.on('GET /v1/hunts/{hunt}/leaderboard', { frozen: false, leaderboard });
     server.on(REPORT, NO_LATE_PLAY);
-    return { counted: 2, rejected: 0 };
+    return changed();
   });
   await openResults();
 
@@ -99,18 +100,13 @@ test('play that was dismissed can still be accepted', async () => {
   await expectAccessible();
 
   await press('Accept');
-  expect(server.last(DECIDE)).toMatchObject({
-    params: { team: 'otters' },
-    body: { decision: 'accept', actions: [1, 2] },
-  });
+  expect(server.bodies(DECIDE)).toEqual([{ late_play: [{ team: 'otters', decision: 'accept', actions: [1, 2] }] }]);
   expect(rows()).toEqual([expect.stringMatching(/^Otters .* 30$/)]);
 });
 
 test('reported times are accepted for all teams, and do not select play after the solutions', async () => {
-  const ACCEPT = 'POST /v1/hunts/{hunt}/claimed_times';
   server.on(REPORT, twoGuesses(false));
-  server.on(ACCEPT, { teams: 2 });
-  server.on(DECIDE, { counted: 0, rejected: 0 });
+  server.on(DECIDE, changed());
   await openResults();
 
   await press('Review');
@@ -121,8 +117,9 @@ test('reported times are accepted for all teams, and do not select play after th
   await expectAccessible();
 
   await press('Accept the selected');
-  expect(server.requests(ACCEPT)).toHaveLength(1);
-  expect(server.bodies(DECIDE)).toEqual([{ decision: 'dismiss', actions: [1, 2] }]);
+  expect(server.bodies(DECIDE)).toEqual([
+    { claimed_times: true, late_play: [{ team: 'otters', decision: 'dismiss', actions: [1, 2] }] },
+  ]);
 });
 
 test('a hunt that counts reported times offers no choice', async () => {

@@ -7,7 +7,7 @@ import { results } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Link } from '../../ui/router';
-import { api, body, inSteps, NEVER, useHunt, useQuery, withTimeout, type Live, type Schemas } from '../data';
+import { api, body, changeHunt, NEVER, useHunt, useQuery, type Live, type Schemas } from '../data';
 import { GuessText } from '../live/GuessText';
 import { clueTitle } from '../teams/shared';
 import { Checkbox, FormDialog, toast } from '../ui';
@@ -22,8 +22,6 @@ type Action = Schemas['LateAction'];
 
 /** The phones or teams that a notice names. */
 const MAX_NAMED = 8;
-/** The longest time that the server allows a request, in seconds. */
-const TIMEOUT = 60;
 
 interface Options {
   /** See useQuery. */
@@ -46,31 +44,12 @@ export function useLatePlay({ interval = 5000, phones }: Options): Live<Report> 
   });
 }
 
-export function decideLatePlay(hunt: string, team: string, decision: 'accept' | 'dismiss', actions: number[]) {
-  const request = {
-    params: { path: { hunt, team } },
-    headers: { 'Cairn-Timeout': `${TIMEOUT}s` },
-    body: { decision, actions },
-    ...withTimeout((TIMEOUT + 5) * 1000),
-  };
-  return body(api.POST('/v1/hunts/{hunt}/teams/{team}/late_play', request));
-}
-
-function acceptClaimedTimes(hunt: string) {
-  const request = {
-    params: { path: { hunt } },
-    headers: { 'Cairn-Timeout': `${TIMEOUT}s` },
-    ...withTimeout((TIMEOUT + 5) * 1000),
-  };
-  return body(api.POST('/v1/hunts/{hunt}/claimed_times', request));
-}
-
 /** Counts all teams at the times that their phones report, without deciding on any late play. */
 export function ClaimedTimesDialog({ onClose }: { onClose: () => void }) {
   const { id: hunt } = useHunt();
   const preview = usePreview({ claimed_times: true });
-  async function accept() {
-    await acceptClaimedTimes(hunt);
+  async function accept(key: string) {
+    await changeHunt(hunt, { claimed_times: true }, key, { slow: true });
     toast(t.claimed.done);
   }
   return (
@@ -157,15 +136,13 @@ function LatePlayDialog({ report, onClose }: { report: Report; onClose: () => vo
     claimed_times: claimedTimes || undefined,
   });
 
-  async function decide() {
-    let rejected = 0;
-    const accept = async ({ team, actions }: Schemas['LateActions']) =>
-      (rejected += (await decideLatePlay(hunt, team, 'accept', actions)).rejected);
-    await inSteps(
-      claimedTimes && (() => acceptClaimedTimes(hunt)),
-      ...accepted.map((late) => () => accept(late)),
-      ...dismissed.map((late) => () => decideLatePlay(hunt, late.team, 'dismiss', late.actions)),
-    );
+  async function decide(key: string) {
+    const decisions = [
+      ...accepted.map((late) => ({ ...late, decision: 'accept' as const })),
+      ...dismissed.map((late) => ({ ...late, decision: 'dismiss' as const })),
+    ];
+    const change = { claimed_times: claimedTimes || undefined, late_play: decisions };
+    const { rejected } = (await changeHunt(hunt, change, key, { slow: true })).late_play;
 
     const withoutLatePlay = claimedTimes ? t.claimed.done : t.dismissedAll;
     const done = accepted.length > 0 ? t.accepted({ n: accepted.length }) : withoutLatePlay;

@@ -1,7 +1,7 @@
 /** Adds the teams of a list that is typed, pasted or chosen as a file. The server reads the list. */
 
 import { FileUp, X } from 'lucide-preact';
-import { useEffect, useState } from 'preact/compat';
+import { useState } from 'preact/compat';
 import { categoryTitles, divisionTitle } from '../../data/divisions';
 import { parseDuration, serverClock } from '../../data/time';
 import { format, reworded } from '../../i18n';
@@ -10,8 +10,7 @@ import { WITH_DATE } from '../../i18n/format';
 import { Button, IconButton } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { FileButton } from '../../ui/FileButton';
-import { Progress } from '../../ui/Progress';
-import { api, defaultZone, errorMessage, request, useHunt, UserError, type Hunt, type Schemas } from '../data';
+import { changeHunt, defaultZone, request, useHunt, type Hunt, type Schemas } from '../data';
 import { useReading } from '../data/reading';
 import { FormDialog, TextArea, toast } from '../ui';
 import { Difference, Notes, Questions, ReadingError, type Answers } from '../ui/imports';
@@ -23,8 +22,6 @@ type Row = Schemas['TeamImportRow'];
 
 const words = text.paste;
 
-/** Teams in one request. It stays far below the size that a proxy accepts, and lets the dialog show progress. */
-const CHUNK = 1000;
 const PREVIEW_ROWS = 50;
 /** A longer list, in characters, is kept out of the text area, whose layout would block the page. */
 const MAX_EDITABLE = 50_000;
@@ -62,36 +59,19 @@ async function read(hunt: string, list: string | File, choices: Choices) {
   return (await response.json()) as Schemas['TeamImport'];
 }
 
-/** Sends teams, and returns one result for each. A team's id makes a repetition harmless. */
-async function send(hunt: string, rows: Row[], signal: AbortSignal): Promise<Schemas['TeamLine'][]> {
-  const response = await request(`/v1/hunts/${hunt}/teams:batch`, {
-    method: 'POST',
-    headers: { 'Content-Type': 'application/x-ndjson' },
-    body: rows.map(({ team }) => `${JSON.stringify(team)}\n`).join(''),
-    signal,
-  });
-  const lines = (await response.text().catch(() => '')).split('\n').slice(0, -1);
-  if (lines.length !== rows.length) throw new UserError(words.interrupted);
-  return lines.map((line) => JSON.parse(line) as Schemas['TeamLine']);
-}
-
 interface Props {
   initial?: string;
-  /** Is called once all teams of the list are in the hunt. */
-  onAdded?: () => Promise<unknown>;
+  /** Set if players can no longer join by themselves once the list is added. */
+  closesJoining?: boolean;
   onClose: () => void;
 }
 
-export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
+export function PasteDialog({ initial = '', closesJoining, onClose }: Props) {
   const hunt = useHunt();
   const [list, setList] = useState<string | File>(initial);
   const [choices, setChoices] = useState<Choices>({});
   const [answers, setAnswers] = useState(NO_ANSWERS);
-  const [sent, setSent] = useState<number>();
-  /** The errors of the teams that the server did not add, by line. */
-  const [rejected, setRejected] = useState(new Map<number, string>());
-  const [closed] = useState(() => new AbortController());
-  useEffect(() => () => closed.abort(), []);
+  const [sending, setSending] = useState(false);
 
   const reading = useReading(() => read(hunt.id, list, choices), [list, choices, hunt.version]);
   const roster = reading.data;
@@ -107,32 +87,20 @@ export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
   const isNew = (row: Row) => !row.existing?.certain && answerTo(row) !== 'yes';
   const added = rows.filter(isNew);
 
-  async function submit() {
-    const errors = new Map<number, string>();
-    let created = 0;
+  async function submit(key: string) {
     rememberPasted(
       hunt.id,
       rows.map((row) => (isNew(row) ? row : row.existing!).team.id!),
     );
 
-    try {
-      for (const { existing } of corrected) {
-        const params = { path: { hunt: hunt.id, team: existing!.team.id! } };
-        await api.PATCH('/v1/hunts/{hunt}/teams/{team}', { params, body: existing!.update! });
-      }
-      for (let from = 0; from < added.length; from += CHUNK) {
-        setSent(from);
-        const results = await send(hunt.id, added.slice(from, from + CHUNK), closed.signal);
-        results.forEach(({ error }, i) => error && errors.set(added[from + i]!.line, errorMessage(error)));
-        created += results.filter(({ status }) => status === 'created').length;
-      }
-    } finally {
-      setSent(undefined);
-      setRejected(errors);
-    }
-
-    if (errors.size > 0) throw new UserError(words.partly({ added: rows.length - errors.size, failed: errors.size }));
-    await onAdded?.();
+    const change = {
+      update_teams: corrected.map(({ existing }) => ({ team: existing!.team.id!, patch: existing!.update! })),
+      add_teams: added.map(({ team }) => team),
+      close_registration: closesJoining,
+    };
+    setSending(true);
+    const saved = changeHunt(hunt.id, change, key, { slow: true }).finally(() => setSending(false));
+    const created = (await saved).added_teams;
 
     const existing = rows.length - created;
     toast(corrected.length > 0 ? words.corrected({ created, n: corrected.length }) : words.done({ created, existing }));
@@ -145,7 +113,6 @@ export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
     setChoices(isSameList ? { ...choices, skip: undefined } : {});
     setList(next);
     setAnswers(NO_ANSWERS);
-    setRejected(new Map());
   }
 
   return (
@@ -157,7 +124,7 @@ export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
       onSubmit={submit}
       onClose={onClose}
     >
-      <ListField list={list} locked={sent !== undefined} onChange={edit} />
+      <ListField list={list} locked={sending} onChange={edit} />
       <ReadingError {...reading} />
       <TableChoices imported={roster} meanings={words.fields} choices={choices} onChange={setChoices}>
         {roster?.rows[0] && <strong dir="auto">{summary(hunt, roster.rows[0].team)}</strong>}
@@ -172,18 +139,12 @@ export function PasteDialog({ initial = '', onAdded, onClose }: Props) {
           onChange={setAnswers}
         />
       ))}
-      {rows.length > 0 && <Preview {...{ rows, rejected, warningOf, leaveOut }} />}
+      {rows.length > 0 && <Preview {...{ rows, warningOf, leaveOut }} />}
       {!needsChoices(roster) && <Notes notes={roster?.notes ?? []} />}
       {warnings.size > 0 && (
         <Callout tone="warn">{[...warnings].map((warning) => text.startProblems[warning].help).join(' ')}</Callout>
       )}
       {invalid > 0 && <Callout tone="warn">{words.invalid({ n: invalid })}</Callout>}
-      {sent !== undefined && added.length > CHUNK && (
-        <div className="stack tight" role="status">
-          <Progress value={sent} max={added.length} />
-          <span className="muted small">{words.progress({ sent, total: added.length })}</span>
-        </div>
-      )}
     </FormDialog>
   );
 }
@@ -273,16 +234,14 @@ function asItem(hunt: Hunt, { line, team, existing }: Row) {
 
 interface PreviewProps {
   rows: Row[];
-  rejected: Map<number, string>;
   warningOf: (row: Row) => StartProblem | undefined;
   leaveOut: (row: Row) => void;
 }
 
 /** The first teams as they were read. Marked rows come first, so that a long list cannot hide them. */
-function Preview({ rows, rejected, warningOf, leaveOut }: PreviewProps) {
+function Preview({ rows, warningOf, leaveOut }: PreviewProps) {
   const hunt = useHunt();
-  const problemOf = ({ line, problem }: Row) => problem ?? rejected.get(line);
-  const urgency = (row: Row) => (problemOf(row) ? 2 : row.unsure || warningOf(row) ? 1 : 0);
+  const urgency = (row: Row) => (row.problem ? 2 : row.unsure || warningOf(row) ? 1 : 0);
   const shown = [2, 1, 0].flatMap((level) => rows.filter((row) => urgency(row) === level)).slice(0, PREVIEW_ROWS);
   const details = DETAILS.filter((field) => rows.some(({ team }) => team[field]));
 
@@ -306,7 +265,7 @@ function Preview({ rows, rejected, warningOf, leaveOut }: PreviewProps) {
               <tr key={i}>
                 <td className="number muted">{row.line}</td>
                 <td>
-                  <bdi>{row.team.name}</bdi> {problemOf(row) && <Chip tone="bad">{reworded(problemOf(row)!)}</Chip>}
+                  <bdi>{row.team.name}</bdi> {row.problem && <Chip tone="bad">{reworded(row.problem)}</Chip>}
                   {row.unsure && <Chip tone="warn">{reworded(row.unsure)}</Chip>}
                 </td>
                 {details.map((field) => (

@@ -5,11 +5,9 @@ import { format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
 import { WITH_DATE } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
-import { Progress } from '../../ui/Progress';
-import { useHunt, useQuery, type Team } from '../data';
+import { changeHunt, useHunt, useQuery, type Team } from '../data';
 import { FormDialog, Loaded, NumberInput, Select, Table, TimeInput, toast } from '../ui';
 import { asAdded, MAX_PLANNED_TEAMS } from './order';
-import { saveStarts } from './plan';
 import { byDivisionAndName, readTeams } from './shared';
 import { canBePlanned, MINUTE, nextMultiple, planStarts, startProblem, timeOf, timestamp } from './starts';
 
@@ -30,7 +28,6 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
   const [order, setOrder] = useState<keyof typeof t.orders>('added');
   const [added] = useState(() => asAdded(hunt.id));
   const [draws] = useState(new Map<string, number>());
-  const [sent, setSent] = useState<number>();
 
   const all = query.data?.complete ? query.data.teams : [];
   const divisions = [...new Set(all.flatMap((team) => team.division ?? []))].sort();
@@ -52,13 +49,11 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
   const replaced = teams.filter((team) => team.starts_at).length;
   const show = groups.some(({ at }) => at % MINUTE !== 0) ? format.exactTime : format.time;
 
-  async function submit() {
-    const starts = groups.flatMap(({ at, teams }) => teams.map((team) => ({ team, at: timestamp(at) })));
-    try {
-      await saveStarts(hunt.id, starts, setSent);
-    } finally {
-      setSent(undefined);
-    }
+  async function submit(key: string) {
+    const starts = groups.flatMap(({ at, teams }) =>
+      teams.map(({ id }) => ({ team: id, patch: { starts_at: timestamp(at) } })),
+    );
+    await changeHunt(hunt.id, { update_teams: starts }, key, { slow: true });
     toast(t.done({ n: starts.length }));
   }
 
@@ -135,7 +130,6 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
           />
         </div>
       )}
-      {sent !== undefined && <Progress value={sent} max={teams.length} />}
     </FormDialog>
   );
 }

@@ -5,7 +5,7 @@ import { format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { Segmented } from '../../ui/Segmented';
-import { api, body, newKey, useHunt, useNow, useQuery, type Schemas } from '../data';
+import { api, ApiError, body, newKey, useHunt, useNow, useQuery, type Schemas } from '../data';
 import { Checkbox, FormDialog, NumberInput, toast } from '../ui';
 import { MINUTE, shiftFor, startProblem, timeOf, type Move } from './starts';
 
@@ -19,23 +19,32 @@ export function useShift(distance: (first: number) => number) {
   const path = { hunt: useHunt().id };
   const query = useQuery(path.hunt, () => body(api.GET('/v1/hunts/{hunt}/starts', { params: { path } })));
   const [wanted, setWanted] = useState(true);
-  // The starts are those that were read first, and every request keeps its key. So a dialog that fails halfway can be
-  // sent again, also with other values, and no team moves twice.
+  // The starts are those that were read first, and all attempts have one key, so no team moves twice.
   const original = useRef<Schemas['Starts']>(undefined);
-  const requests = useRef<{ key: string; by: number }[]>([]);
+  const [key] = useState(newKey);
   const starts = (original.current ??= query.data);
   const by = starts?.teams ? distance(timeOf(starts.first)) : 0;
+  const duration = wanted && by !== 0 ? `${by / 1000}s` : undefined;
 
-  async function apply() {
-    const rest = requests.current.reduce((left, request) => left - request.by, wanted ? by : 0);
-    if (rest !== 0) requests.current.push({ key: newKey(), by: rest });
-    for (const { key, by } of requests.current) {
-      const params = { path, header: { 'Idempotency-Key': key } };
-      await api.POST('/v1/hunts/{hunt}/teams:shift', { params, body: { by: `${by / 1000}s` } });
+  // Some teams may have moved if the outcome is unknown. The dialog is then locked, and only repeats that request.
+  const [doubtful, setDoubtful] = useState<{ request: (key: string) => Promise<unknown> }>();
+  async function send(request: (key: string) => Promise<unknown>) {
+    try {
+      await (doubtful?.request ?? request)(key);
+    } catch (cause) {
+      if (duration && !doubtful && cause instanceof ApiError && cause.transient) setDoubtful({ request });
+      throw cause;
     }
   }
-  const isDue = () => (wanted && by !== 0) || requests.current.length > 0;
-  return { loading: !starts && !query.error, starts, by, wanted, setWanted, isDue, apply };
+
+  /** Moves the starts, and changes nothing else. */
+  const apply = () =>
+    send(async (key) => {
+      const params = { path, header: { 'Idempotency-Key': key } };
+      if (duration) await api.POST('/v1/hunts/{hunt}/teams:shift', { params, body: { by: duration } });
+    });
+  const loading = !starts && !query.error;
+  return { loading, starts, by, duration, wanted, setWanted, locked: !!doubtful, send, apply };
 }
 
 export type Shift = ReturnType<typeof useShift>;
@@ -55,12 +64,14 @@ export function ShiftStarts({ shift }: { shift: Shift }) {
   if (!starts) return <Unread />;
   if (by === 0) return null;
   return (
-    <Checkbox
-      label={t.offer({ n: starts.teams, duration: format.duration(by), later: by > 0 })}
-      hint={effect(shift)}
-      value={wanted}
-      onChange={setWanted}
-    />
+    <fieldset disabled={shift.locked}>
+      <Checkbox
+        label={t.offer({ n: starts.teams, duration: format.duration(by), later: by > 0 })}
+        hint={effect(shift)}
+        value={wanted}
+        onChange={setWanted}
+      />
+    </fieldset>
   );
 }
 
@@ -100,7 +111,7 @@ export function ShiftDialog({ onClose }: { onClose: () => void }) {
     <FormDialog title={t.title} action={t.action} disabled={by === 0} onSubmit={submit} onClose={onClose}>
       {starts ? <p>{starts.teams > 0 ? t.help({ n: starts.teams }) : t.none}</p> : <Unread />}
       {!!starts?.teams && (
-        <>
+        <fieldset className="stack" disabled={shift.locked}>
           <Segmented
             label={text.adjust.direction}
             options={[
@@ -119,7 +130,7 @@ export function ShiftDialog({ onClose }: { onClose: () => void }) {
             initial={minutes}
             onChange={setMinutes}
           />
-        </>
+        </fieldset>
       )}
       {problem && <Callout tone="warn">{text.startProblems[problem].help}</Callout>}
     </FormDialog>

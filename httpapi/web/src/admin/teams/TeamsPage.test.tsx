@@ -14,7 +14,9 @@ import {
   server,
   user,
 } from '../../testing';
-import { button, choose, field, front, oldTown, openConsole, press, shown, team } from '../../testing/console';
+import { button, changed, choose, field, front, oldTown, openConsole, press, shown, team } from '../../testing/console';
+
+const CHANGE = 'POST /v1/hunts/{hunt}/changes';
 
 /** The teams that the server has, by id. */
 let teams: Map<string, Team>;
@@ -45,17 +47,11 @@ beforeEach(() => {
     return { format: 'csv', header: false, columns: [], rows: read, notes: [] };
   });
 
-  server.on('POST /v1/hunts/{hunt}/teams:batch', ({ text }) => {
-    const results = text
-      .split('\n')
-      .filter(Boolean)
-      .map((line): Schemas['TeamLine'] => {
-        const { id, name, division } = JSON.parse(line) as Team;
-        const status = teams.has(id) ? 'exists' : 'created';
-        register(team(name, { id, division }));
-        return { status };
-      });
-    return new Response(results.map((result) => `${JSON.stringify(result)}\n`).join(''));
+  server.on(CHANGE, ({ body: { add_teams = [], update_teams = [] } }) => {
+    for (const { team, patch } of update_teams) Object.assign(teams.get(team)!, patch);
+    const added = add_teams.filter(({ id }) => !teams.has(id!));
+    register(...added.map(({ id, name, division }) => team(name!, { id, division })));
+    return changed(oldTown(), { added_teams: added.length });
   });
 });
 
@@ -127,9 +123,6 @@ test.each([
   const existing = { team: registered, certain: false, update: { division: 'M35' } };
   const read = [{ ...rowOf(1, 'Cy Moor', 'M35'), existing }];
   server.on('POST /v1/team-imports', { format: 'csv', header: false, columns: [], rows: read, notes: [] });
-  server.on('PATCH /v1/hunts/{hunt}/teams/{team}', ({ text }) =>
-    Object.assign(teams.get(registered.id)!, JSON.parse(text) as object),
-  );
   await openConsole('h/old-town/teams');
 
   await pasteList('Cy Moor,M35');
@@ -192,7 +185,6 @@ test('teams are found, and the cards of only those are printed', async () => {
 
 test('starts are planned in the hunt’s time zone', async () => {
   register(...['Ants', 'Bees', 'Cats', 'Dogs'].map((name) => team(name)), team('Eels', { kind: 'guest' }));
-  server.on('PATCH /v1/hunts/{hunt}/teams/{team}', ({ params }) => teams.get(params.team!)!);
   await openConsole('h/old-town/teams', { hunt: oldTown({ state: 'draft', time_zone: 'Asia/Tokyo' }) });
 
   // It is 3:05 in the browser, and 12:05 in Tokyo.
@@ -206,8 +198,7 @@ test('starts are planned in the hunt’s time zone', async () => {
   ]);
   await press('Set 5 starts');
 
-  const sent = server.requests('PATCH /v1/hunts/{hunt}/teams/{team}');
-  expect(Object.fromEntries(sent.map(({ params, body }) => [params.team, body.starts_at]))).toEqual({
+  expect(Object.fromEntries([...teams.values()].map(({ id, starts_at }) => [id, starts_at]))).toEqual({
     ants: at(60 * MINUTE),
     bees: at(60 * MINUTE),
     cats: at(65 * MINUTE),

@@ -16,7 +16,7 @@ type Created = Schemas['Token'] & { url: string };
 interface Props {
   text: Omit<typeof live.screens, 'action' | 'help' | 'invited'>;
   list: () => Promise<Schemas['Token'][]>;
-  create: (name: string) => Promise<Created>;
+  create: (name: string, key: string) => Promise<Created>;
   /** Returns what is shown below a name in the list. */
   describe: (token: Schemas['Token']) => ReactNode;
   revoke: (id: string) => Promise<unknown>;
@@ -48,8 +48,8 @@ export function AccessDialog({
   const [invited, setInvited] = useState<Created>();
   const { busy, error, run } = useAction();
 
-  async function invite() {
-    setInvited(await create(name.trim()));
+  async function invite(key: string) {
+    setInvited(await create(name.trim(), key));
     setName('');
   }
   async function remove(id: string) {

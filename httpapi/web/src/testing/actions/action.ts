@@ -18,8 +18,6 @@ export interface Action {
   control: string | RegExp | (() => HTMLElement);
   /** Makes the press with a file instead of a click. */
   file?: () => File;
-  /** Another request of the same press precedes it, so a failure must say that only a part is saved. */
-  isLaterStep?: boolean;
   /** The outbox has it, so it is safe during a reload, and is sent again without a press. */
   isQueued?: boolean;
   /** A repetition is harmless, and an old key could hide that the same action is wanted again. */

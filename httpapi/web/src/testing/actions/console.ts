@@ -34,6 +34,7 @@ const ITEM = `${HUNT}/inbox/{item}`;
 const PRIZE = `${HUNT}/prizes/{prize}`;
 const EDIT = `PUT ${HUNT}`;
 const STATE = `POST ${HUNT}/state`;
+const CHANGE = `POST ${HUNT}/changes`;
 
 type Step = string | RegExp | (() => unknown);
 
@@ -130,7 +131,7 @@ const JUDGING: Action[] = [
   {
     name: 'change a bonus in the gallery',
     files: ['inbox/items'],
-    route: `POST ${ITEM}/accept`,
+    route: `POST ${HUNT}/inbox:decide`,
     open: inHunt('gallery', selectPhoto, typing(inbox.bonus, '7')),
     control: inbox.accept,
   },
@@ -150,8 +151,8 @@ const JUDGING: Action[] = [
   },
   {
     name: 'add a late photo',
-    files: ['results/LatePlay'],
-    route: `POST ${TEAM}/late_play`,
+    files: ['inbox/LatePhotos', 'data/change'],
+    route: CHANGE,
     open: given(...latePhotos, inHunt('gallery')),
     control: inbox.gallery.late.add,
   },
@@ -200,6 +201,17 @@ const RUNNING: Action[] = [
     control: live.start.action,
   },
   {
+    name: 'start, and move the teams’ starts',
+    files: ['live/schedule'],
+    route: CHANGE,
+    open: given(
+      draft,
+      serving(`GET ${HUNT}/starts`, { first: at(-HOUR), last: at(-HOUR) }),
+      inHunt('live', live.start.action),
+    ),
+    control: live.start.action,
+  },
+  {
     name: 'replace locations by codes',
     files: ['live/NeedsLocation'],
     route: EDIT,
@@ -222,11 +234,10 @@ const RUNNING: Action[] = [
   },
   {
     name: 'announce a pause',
-    files: ['live/Notices'],
-    route: `POST ${HUNT}/notices`,
+    files: ['live/schedule'],
+    route: CHANGE,
     open: inHunt('live', live.pause.action, typing(live.pause.reason, 'Thunder')),
     control: live.pause.action,
-    isLaterStep: true,
   },
   {
     name: 'resume',
@@ -245,29 +256,28 @@ const RUNNING: Action[] = [
   {
     name: 'freeze',
     files: ['live/schedule'],
-    route: `POST ${HUNT}/freeze`,
+    route: CHANGE,
     open: inHunt('live', live.freeze.action),
     control: live.freeze.confirm,
   },
   {
     name: 'end, and hold the results',
     files: ['live/schedule'],
-    route: STATE,
+    route: CHANGE,
     open: inHunt('live', live.end.action),
     control: live.end.confirm,
-    isLaterStep: true,
   },
   {
     name: 'reopen',
     files: ['live/schedule'],
-    route: `POST ${HUNT}/pauses`,
+    route: CHANGE,
     open: given(hunt({ state: 'closed', stopped_at: at(-MINUTE) }), inHunt('live', live.resume.reopen)),
     control: live.resume.reopen,
   },
   {
     name: 'discard all play',
     files: ['live/BackToDraft'],
-    route: `POST ${HUNT}/reset`,
+    route: CHANGE,
     open: inHunt('live', live.reset.action, typePhrase),
     control: live.reset.action,
   },
@@ -370,15 +380,14 @@ const TEAMS: Action[] = [
   {
     name: 'add a list of teams',
     files: ['teams/PasteDialog'],
-    route: `POST ${HUNT}/teams:batch`,
-    reply: () => new Response('{"status":"created"}\n'),
+    route: CHANGE,
     open: pasting(pastedTeam),
     control: teams.paste.action({ n: 1 }),
   },
   {
     name: 'plan starts',
-    files: ['teams/plan'],
-    route: `PATCH ${TEAM}`,
+    files: ['teams/PlanDialog'],
+    route: CHANGE,
     open: given(
       draft,
       () => server.on(`GET ${HUNT}/teams`, { teams: [team('Owls')] }),
@@ -429,9 +438,20 @@ const TEAMS: Action[] = [
     control: teams.confirm[what].action,
   })),
   {
+    name: 'open a party',
+    files: ['hiding/HidePage'],
+    route: CHANGE,
+    open: given(
+      hunt({ occasion: 'party', state: 'draft' }, { occasion: 'party' }),
+      serving(`GET ${HUNT}/teams`, { teams: [] }),
+      inHunt('hide'),
+    ),
+    control: editor.hiding.sheet.open,
+  },
+  {
     name: 'start a party again',
     files: ['hiding/HidePage'],
-    route: `POST ${TEAM}/reset`,
+    route: CHANGE,
     open: given(
       hunt({ occasion: 'party' }, { occasion: 'party' }),
       serving(`GET ${HUNT}/teams`, { teams: [team('Owls', { join_code: 'CODE' })] }),
@@ -527,7 +547,7 @@ const RESULTS: Action[] = [
   {
     name: 'accept claimed times',
     files: ['results/LatePlay'],
-    route: `POST ${HUNT}/claimed_times`,
+    route: CHANGE,
     open: given(
       hunt({ offline: 'all' }),
       inHunt(
@@ -691,6 +711,13 @@ const HUNTS: Action[] = [
     route: `POST ${HUNT}/runs`,
     open: ofHunt(hunts.runs.action),
     control: hunts.runs.create,
+  },
+  {
+    name: 'begin the next class',
+    files: ['hunts/RunAgain'],
+    route: `POST ${HUNT}/runs`,
+    open: given(hunt({ occasion: 'lesson', state: 'closed' }), inHunt('live', /^Next class|^Run again/)),
+    control: /^Create/,
   },
   {
     name: 'name a run',

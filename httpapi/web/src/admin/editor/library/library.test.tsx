@@ -41,7 +41,6 @@ test('a mission is added in all languages of the hunt, and is not offered again'
 });
 
 test('a school trip is made without typing, and staff see its photos first', async () => {
-  server.allow('POST /v1/hunts/{hunt}/teams');
   await openNewHunt({ form: 'photos' });
   await press('Choose ready-made missions');
   await user.click(field('School trip'));
