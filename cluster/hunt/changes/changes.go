@@ -161,7 +161,7 @@ func (s *Service) changeTeams(ctx context.Context, run *steps, session *access.S
 	for patches := range slices.Chunk(change.UpdateTeams, teamsPerStep) {
 		run.several(ctx, func(ctx context.Context) error {
 			return s.Teams.PatchChecked(ctx, session, patches, func(patch []byte) string {
-				return run.keyOf("update " + string(patch))
+				return run.keyOf("update:" + string(patch))
 			})
 		})
 	}
@@ -179,7 +179,7 @@ func (s *Service) changeTeams(ctx context.Context, run *steps, session *access.S
 func (s *Service) addTeams(ctx context.Context, run *steps, session *access.Session, all []teams.NewTeam) (added int) {
 	for from := 0; from < len(all); from += teamsPerStep {
 		run.several(ctx, func(ctx context.Context) error {
-			keyOf := func(i int) string { return run.keyOf(fmt.Sprint("add ", from+i)) }
+			keyOf := func(i int) string { return run.keyOf(fmt.Sprint("add:", from+i)) }
 			n, err := s.Teams.Add(ctx, session, all[from:min(from+teamsPerStep, len(all))], keyOf)
 			added += n
 			return err
@@ -220,7 +220,7 @@ func (s *Service) decideLatePlay(
 func (s *Service) reset(ctx context.Context, run *steps, session *access.Session, out *Result) {
 	for progress := new(organize.Reset); !progress.Done && run.err == nil; {
 		run.several(ctx, func(ctx context.Context) error {
-			return s.Privacy.Reset(ctx, session, run.keyOf("reset all"), progress)
+			return s.Privacy.Reset(ctx, session, run.keyOf("reset:all"), progress)
 		})
 	}
 

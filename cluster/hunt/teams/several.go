@@ -29,6 +29,11 @@ func CheckNew(doc *document.Document, list []NewTeam) error {
 	}
 
 	compiled := doc.Compile(rules.Open)
+	var declared input.Divisions
+	for i := range doc.Divisions {
+		declared.Add(doc.Divisions[i].ID)
+	}
+
 	named := map[fsm.TeamID]bool{}
 	for i := range list {
 		t := &list[i]
@@ -41,7 +46,8 @@ func CheckNew(doc *document.Document, list []NewTeam) error {
 		}
 		named[t.ID] = true
 
-		if err := cmp.Or(compiled.CheckDivision(t.Division), compiled.CheckCategories(t.Categories)); err != nil {
+		division := declared.Spell(t.Division)
+		if err := cmp.Or(compiled.CheckDivision(division), compiled.CheckCategories(t.Categories)); err != nil {
 			return err
 		}
 	}
@@ -82,7 +88,7 @@ func (s *Service) CheckPatches(ctx context.Context, session *access.Session, pat
 		return err
 	}
 
-	var plans []game.PreviewTeam
+	var divisions []*string
 	named := map[fsm.TeamID]bool{}
 	for i := range patches {
 		p := &patches[i]
@@ -93,7 +99,15 @@ func (s *Service) CheckPatches(ctx context.Context, session *access.Session, pat
 			return input.Invalid("update_teams", "%s is listed twice", p.Team)
 		}
 		named[p.Team] = true
-		plans = append(plans, game.PreviewTeam{Team: p.Team, Commands: []game.PlannedCommand{game.Plan(p)}})
+		if p.Division != nil {
+			divisions = append(divisions, p.Division)
+		}
+	}
+	s.spellDivisions(ctx, session, divisions...)
+
+	plans := make([]game.PreviewTeam, len(patches))
+	for i := range patches {
+		plans[i] = game.PreviewTeam{Team: patches[i].Team, Commands: []game.PlannedCommand{game.Plan(&patches[i])}}
 	}
 	if session.Confirmed() {
 		return standings.TryCommands(ctx, s.engine, session.Hunt(), plans)

@@ -23,6 +23,7 @@ var sourceFiles = []string{
 	"cluster/hunt/document/*/*.go",
 	"cluster/hunt/access/*.go",
 	"cluster/hunt/archive/*.go",
+	"cluster/hunt/changes/*.go",
 	"cluster/hunt/compiled/*.go",
 	"cluster/hunt/editor/*.go",
 	"cluster/hunt/hunts/*.go",

@@ -252,6 +252,7 @@ var unconfirmedWrites = map[string]string{
 	"it is play, or adds teams and their play": `importTeams joinTeam submitGuess importSubmissions
 		importResults askQuestion setPageState confirmPack`,
 	"it is meant to change a result": `undoAdjustment acceptPhoto rejectInboxItem reopenInboxItem
+		decideInboxItems
 		answerQuestion decideLatePlay acceptClaimedTimes deleteTeam resetTeam resetHunt repairHuntTime recoverPartitions
 		withdrawPhoto`,
 	"it creates or removes a whole hunt": `createHunt createRun createCopy importArchive restoreHunt deleteHunt
