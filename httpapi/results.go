@@ -47,7 +47,8 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 		clues = len(h.Document.Clues)
 	}
 	of := standings.Selection{Division: p.Division, Category: p.Category}
-	teams, err := c.game.Standings.Results(ctx, c.session, of, func(teams int) int { return sheet.Memory(teams, clues) })
+	memory := func(teams int) int { return sheet.Memory(teams, clues) }
+	teams, err := c.game.Standings.Results(ctx, c.session, of, memory)
 	if err != nil {
 		return err
 	}
@@ -88,7 +89,8 @@ func resultsSheet(format string, p rest.ResultsParams) (results.Sheet, error) {
 	case resultNames[format] == "":
 		return sheet, problem.Invalid("format", "must be csv, report, clues or iof")
 	case p.Labels != "" && (sheet.Labels == nil || format != "report"):
-		return sheet, problem.Invalid("labels", "must be a language of the console, such as de, and needs format=report")
+		return sheet, problem.Invalid("labels",
+			"must be a language of the console, such as de, and needs format=report")
 	case p.Type != "" && format == "iof":
 		return sheet, problem.Invalid("type", "cannot be combined with format=iof")
 	}

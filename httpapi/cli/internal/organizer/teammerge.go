@@ -18,7 +18,8 @@ import (
 // compareWithTeams finds the teams that the hunt already has for the rows of a list. It reports whether most rows
 // have such a team, so that the list corrects an earlier list, rather than adding a further class.
 func compareWithTeams(
-	ctx context.Context, c *client.Client, hunt fsm.HuntID, file *teamFile, list *rest.TeamImport, flags teamImportFlags,
+	ctx context.Context, c *client.Client, hunt fsm.HuntID,
+	file *teamFile, list *rest.TeamImport, flags teamImportFlags,
 ) (isRevision bool, _ error) {
 	// A list of ids and names cannot register a team twice, and programs import such lists into the largest hunts.
 	isID := func(c rest.ImportColumn) bool { return c.Meaning == schema.ID }

@@ -261,7 +261,8 @@ func (r *rosterReader) setStart(t *rest.TeamImportRow, start string) message.Mes
 		markUnsure(t, message.New("This start is before the hunt begins, or after it ends. Check its date and time."))
 	}
 	if r.calendar.firstStart.IsZero() && isAtClockChange(start, at) {
-		markUnsure(t, message.New("The clocks change at this start. Check its time, or add its offset, as in 02:30+01:00."))
+		markUnsure(t,
+			message.New("The clocks change at this start. Check its time, or add its offset, as in 02:30+01:00."))
 	}
 	return message.Message{}
 }

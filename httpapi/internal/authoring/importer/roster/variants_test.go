@@ -27,10 +27,14 @@ func TestSavedDifferently(t *testing.T) {
 
 		for variant := range 4 {
 			file, shown := g.save(t)
-			byID := slices.SortedFunc(slices.Values(registered), func(a, b rest.NewTeam) int { return cmp.Compare(a.ID, b.ID) })
+			byID := slices.SortedFunc(slices.Values(registered), func(a, b rest.NewTeam) int {
+				return cmp.Compare(a.ID, b.ID)
+			})
 			list := readFile(t, file, Options{Teams: byID, MonthFirst: g.monthFirst})
-			if got, want := describeRows(list), describeTeams(g.teams); !strings.EqualFold(got, want) || schema.Asks(list.Table) {
-				t.Fatalf("seed %d, variant %d:\n%s\ngot  %s\nwant %s\nasks %v", seed, variant, shown, got, want, list.Table.Ask)
+			got, want := describeRows(list), describeTeams(g.teams)
+			if !strings.EqualFold(got, want) || schema.Asks(list.Table) {
+				t.Fatalf("seed %d, variant %d:\n%s\ngot  %s\nwant %s\nasks %v",
+					seed, variant, shown, got, want, list.Table.Ask)
 			}
 			for _, c := range list.Columns {
 				isNamed := func(n rest.ImportNote) bool { return strings.Contains(n.Detail, c.Header) }
@@ -44,8 +48,11 @@ func TestSavedDifferently(t *testing.T) {
 			for i, row := range list.Rows {
 				if variant == 0 {
 					registered = append(registered, row.Team)
-				} else if e := row.Existing; e == nil || !e.Certain || e.Update != nil || e.Team.ID != registered[i].ID {
-					t.Fatalf("seed %d, variant %d:\n%s\nline %d is %+v, and was %+v", seed, variant, shown, row.Line, e, registered[i])
+					continue
+				}
+				if e := row.Existing; e == nil || !e.Certain || e.Update != nil || e.Team.ID != registered[i].ID {
+					t.Fatalf("seed %d, variant %d:\n%s\nline %d is %+v, and was %+v",
+						seed, variant, shown, row.Line, e, registered[i])
 				}
 			}
 		}
@@ -67,7 +74,8 @@ func readFile(t *testing.T, file []byte, o Options) *rest.TeamImport {
 func describeTeams(teams []rest.NewTeam) string {
 	var texts []string
 	for _, t := range teams {
-		texts = append(texts, strings.TrimRight(strings.Join([]string{t.Name, t.Division, startOf(&t), limitOf(&t)}, "/"), "/"))
+		text := strings.Join([]string{t.Name, t.Division, startOf(&t), limitOf(&t)}, "/")
+		texts = append(texts, strings.TrimRight(text, "/"))
 	}
 	return strings.Join(texts, " | ")
 }
@@ -97,12 +105,14 @@ func newRosterGenerator(seed uint64) *rosterGenerator {
 	g.monthFirst = pick(g, true, false)
 	classes, starts, limits := pick(g, true, true, false), pick(g, true, false), pick(g, true, false)
 	for range 2 + g.IntN(7) {
-		team := rest.NewTeam{Name: pick(g, "Ada", "Ada", "Émile", "Cy") + " " + pick(g, "Stone", "Stone", "O'Neil", "Weiß, Jr.")}
+		given, family := pick(g, "Ada", "Ada", "Émile", "Cy"), pick(g, "Stone", "Stone", "O'Neil", "Weiß, Jr.")
+		team := rest.NewTeam{Name: given + " " + family}
 		if classes {
 			team.Division = pick(g, "5a", "5a", "10b", "W21")
 		}
 		if starts {
-			team.StartsAt = new(fsm.TimeOf(time.Date(2030, 5, pick(g, 3, 23), 9+g.IntN(8), 5*g.IntN(12), 0, 0, time.UTC)))
+			start := time.Date(2030, 5, pick(g, 3, 23), 9+g.IntN(8), 5*g.IntN(12), 0, 0, time.UTC)
+			team.StartsAt = new(fsm.TimeOf(start))
 		}
 		if limits {
 			team.TimeLimit = pick(g, "30m", "45m", "90m", "120m")
@@ -135,7 +145,8 @@ func (g *rosterGenerator) columns(workbook bool) []savedColumn {
 	}
 	if g.teams[0].StartsAt != nil {
 		slashes := map[bool]string{true: "1/2/2006 3:04 PM", false: "02/01/2006 15:04"}[g.monthFirst]
-		layout := pick(g, "2006-01-02 15:04", time.DateTime, time.RFC3339, "2.1.2006 15.04 Uhr", "02.01.06 15:04", slashes)
+		layout := pick(g, "2006-01-02 15:04", time.DateTime, time.RFC3339,
+			"2.1.2006 15.04 Uhr", "02.01.06 15:04", slashes)
 		typed := workbook && pick(g, true, false)
 		columns = append(columns, savedColumn{pick(g, "Start", "Start time", "Départ"), func(t *rest.NewTeam) any {
 			if typed {
@@ -151,12 +162,14 @@ func (g *rosterGenerator) columns(workbook bool) []savedColumn {
 			n := map[bool]float64{true: d.Hours(), false: d.Minutes()}[header == "Limit (hours)"]
 			inHours := strings.Replace(fmt.Sprint(d.Hours(), " h"), ".", pick(g, ".", ","), 1)
 			clock := fmt.Sprintf("%d:%02d:00", d/time.Hour, d/time.Minute%60)
-			return pick[any](g, n, fmt.Sprintf("%.2f", n), fmt.Sprint(d.Minutes(), pick(g, "m", " min", " Minuten")), inHours, clock)
+			inMinutes := fmt.Sprint(d.Minutes(), pick(g, "m", " min", " Minuten"))
+			return pick[any](g, n, fmt.Sprintf("%.2f", n), inMinutes, inHours, clock)
 		}})
 	}
 	for _, header := range []string{"Remarks", "Email", "Paid"} {
 		if g.IntN(4) == 0 {
-			columns = append(columns, savedColumn{header, func(*rest.NewTeam) any { return pick(g, "", "yes", "late; call", "a@b.example") }})
+			cell := func(*rest.NewTeam) any { return pick(g, "", "yes", "late; call", "a@b.example") }
+			columns = append(columns, savedColumn{header, cell})
 		}
 	}
 

@@ -60,7 +60,8 @@ var rosterNames = map[schema.Meaning]string{
 var limitUnits = map[string]string{
 	"h": "h", "hh": "h", "hr": "h", "hrs": "h", "hour": "h", "hours": "h", "std": "h", "stunde": "h", "stunden": "h",
 	"hora": "h", "horas": "h", "heure": "h", "heures": "h",
-	"m": "m", "mm": "m", "mn": "m", "min": "m", "mins": "m", "minute": "m", "minutes": "m", "minuten": "m", "minutos": "m",
+	"m": "m", "mm": "m", "mn": "m", "min": "m", "mins": "m", "minute": "m",
+	"minutes": "m", "minuten": "m", "minutos": "m",
 	"s": "s", "ss": "s", "sec": "s", "seconds": "s", "sek": "s", "sekunden": "s", "segundos": "s", "secondes": "s",
 }
 

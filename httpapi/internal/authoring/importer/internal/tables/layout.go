@@ -20,7 +20,7 @@ type Vocabulary struct {
 	Parse func(name string) schema.Header
 	// Detect replaces the preliminary meanings. The organizer is asked about a column that it leaves unknown.
 	Detect func(*Layout)
-	// SparseHeader, if it is set, returns the index of a row that is a header although it has only one known name, or -1.
+	// SparseHeader is optional. It returns the index of a header that has only one known name, or -1.
 	SparseHeader func([]Row) int
 }
 
