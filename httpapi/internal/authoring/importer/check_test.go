@@ -73,6 +73,13 @@ func TestKeyInAnotherFormThanTheOthers(t *testing.T) {
 	})
 }
 
+func TestKeyIsReadAlikeForATypedAnswer(t *testing.T) {
+	checkLastRows(t, Options{Kind: "text"}, map[string]string{
+		"Question,A,C,B,Answer\nq,x,y,z,B\nFish?,Cow,Bat,Cod,B": "Fish? = Cod",
+		"Question,A,B,C,Answer\nq,x,y,z,B\n1 + 1?,4,3,2,2":      "1 + 1? = 2",
+	})
+}
+
 func TestOptionsMustBeAChoice(t *testing.T) {
 	checkLastRows(t, Options{Making: build.Quiz}, map[string]string{
 		"Put in order: a) 5 b) 2 c) 9\nAnswer: b, a, c": "checkbox: Put in order: [2/5/9] = 2; 5; 9 !unclear",
@@ -95,6 +102,20 @@ func TestMarkupThatIsTheSubjectStays(t *testing.T) {
 
 		"Question,Options,Answer\nBold?,<b>x</b>|<i>x</i>,A": "choice: Bold? [<b>x</b>/<i>x</i>] = <b>x</b>",
 	})
+}
+
+func TestPowersAreNotBold(t *testing.T) {
+	checkLastRows(t, Options{}, map[string]string{
+		"1. What is 2**3 + 3**2?\n**Answer:** 17": "What is 2**3 + 3**2? = 17",
+	})
+}
+
+func TestRadiusWithThousands(t *testing.T) {
+	c := mustRead(t, "name;lat;lon;radius\nLake;47,2;8,5;1.000 m").Document.Clues[0]
+
+	if got := c.Answers[0].RadiusM; got != 1000 {
+		t.Errorf("got a radius of %g m", got)
+	}
 }
 
 func TestAnswerIsNotCutAtItsOwnSigns(t *testing.T) {

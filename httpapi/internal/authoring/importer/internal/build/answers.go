@@ -108,37 +108,48 @@ func (c *Clue) readAnswers(r FieldSet) {
 	}
 }
 
-// readChoice makes the clue a choice. It reports whether the column Answer, which may stand beside a key or in its
-// place, names options.
-func (c *Clue) readChoice(r FieldSet, options, wrong []string, key string, kind QuestionType) (answerIsOption bool) {
-	text := strings.Join(r.each(schema.Answer), "\n")
-	written := cmp.Or(key, text)
-	byLabel, byText := OptionsAt(written, options, r.FromZero), OptionsWithText(written, options)
-	if byText == nil && key == "" {
-		byText = OptionsWithText(strings.Join(r.answers(), "\n"), options)
+// keyReading is what the key of a choice can mean. Its lists have indexes of options.
+type keyReading struct {
+	key     string // as it is written
+	byLabel []int  // the options whose letters or numbers it has
+	byText  []int  // the options whose texts it has
+	right   []int  // the reading that was taken
+}
+
+// readKey reads the key of a row, or else its answer.
+func (r FieldSet) readKey(options []string, key string) keyReading {
+	k := keyReading{key: cmp.Or(key, strings.Join(r.each(schema.Answer), "\n"))}
+	k.byLabel, k.byText = OptionsAt(k.key, options, r.FromZero), OptionsWithText(k.key, options)
+	if k.byText == nil && key == "" {
+		k.byText = OptionsWithText(strings.Join(r.answers(), "\n"), options)
 	}
 
 	// Among the keys B, A and C, the key 2 is no label if an option has that text.
-	isUsualLabel := key != "" && byLabel != nil && r.Lettered != decode.HasDigit(key[:1])
-	right := byText
-	if isUsualLabel || byText == nil {
-		right = byLabel
+	isUsualLabel := key != "" && k.byLabel != nil && r.Lettered != decode.HasDigit(key[:1])
+	if k.right = k.byText; isUsualLabel || k.byText == nil {
+		k.right = k.byLabel
 	}
-	if written == "" {
+	return k
+}
+
+// readChoice makes the clue a choice. It reports whether the column Answer, which may stand beside a key or in its
+// place, names options.
+func (c *Clue) readChoice(r FieldSet, options, wrong []string, key string, kind QuestionType) (answerIsOption bool) {
+	read := r.readKey(options, key)
+	right := read.right
+	if read.key == "" {
 		options, right = CutMarks(options)
 	}
 
-	s := &c.source
-	if s.key = r.listKey; !r.Settled && right != nil {
-		s.key = written
+	if r.listKey != "" {
+		read = keyReading{r.listKey, OptionsAt(r.listKey, options, false), OptionsWithText(r.listKey, options), right}
+	} else if r.Settled {
+		read = keyReading{}
 	}
-	s.byLabel, s.byText = OptionsAt(s.key, options, r.FromZero), OptionsWithText(s.key, options)
-	if s.key == written && s.byText == nil {
-		s.byText = byText
-	}
+	c.source.keyReading = read
 	c.addChoices(r, append(options, wrong...), right, kind)
 
-	if answered := OptionsWithText(text, options); key != "" && answered != nil {
+	if answered := OptionsWithText(r.One(schema.Answer), options); key != "" && answered != nil {
 		c.doubt(!slices.Equal(answered, right), document.ReviewGuessedAnswer)
 		return true
 	}
@@ -357,6 +368,8 @@ func (c *Clue) readNumbers(notation answer.Notation) {
 
 // addChoices makes the clue a choice among the options that are not blank. right has indexes of options.
 func (c *Clue) addChoices(r FieldSet, options []string, right []int, t QuestionType) {
+	c.source.right = right
+
 	// A choice needs a right option. Without one, the options stay in the prompt, so that they are not lost.
 	if len(right) == 0 {
 		if t != staffTask { // a poll has none
@@ -375,7 +388,7 @@ func (c *Clue) addChoices(r FieldSet, options []string, right []int, t QuestionT
 		return
 	}
 
-	c.source.options, c.source.right = options, right
+	c.source.options = options
 
 	// Kahoot's templates, which have time limits, accept any right option. Other tables may mean either.
 	asked, _ := countAsked(c.source.task)

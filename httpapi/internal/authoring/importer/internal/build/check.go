@@ -30,11 +30,8 @@ type source struct {
 	answers         []string // to type or to scan
 	mayHaveFraction bool     // an amount such as "1.500" was read as thousands
 
-	options []string // of a choice; a blank one keeps the place of its label
-	right   []int    // the indexes of the options that were taken to be right
-	key     string   // what names them; empty if it has only one reading
-	byLabel []int    // the options whose letters or numbers the key has
-	byText  []int    // the options whose texts it has
+	options    []string // of a choice; a blank one keeps the place of its label
+	keyReading          // has only the right options if the source says plainly which they are
 }
 
 // keyForm is how a key names an option.

@@ -137,7 +137,7 @@ func (b *Builder) ApplyFields(c *Clue, p *Place, r FieldSet) {
 // readPlace reads the radius and, unless the place has a geometry, a position in any notation.
 func (c *Clue) readPlace(p *Place, r FieldSet) {
 	if radius := r.One(schema.Radius); radius != "" {
-		if m, ok := decode.Number(strings.TrimSuffix(radius, "m")); ok && m > 0 {
+		if m, _, ok := parseAmount(strings.TrimSpace(strings.TrimSuffix(radius, "m"))); ok && m > 0 {
 			p.RadiusM = m
 		} else {
 			c.Lost("the radius %s was left out, because it is not a number of meters", decode.Quote(radius))

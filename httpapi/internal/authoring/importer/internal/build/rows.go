@@ -270,8 +270,10 @@ func (r FieldSet) Replace(meaning schema.Meaning, values ...string) {
 func (r FieldSet) dropOptions() {
 	options := r.options(schema.Option)
 	answers := r.each(schema.Answer)
-	for _, i := range OptionsAt(r.rightOption(len(options)), options, r.FromZero) {
-		answers = append(answers, options[i])
+	if key := r.rightOption(len(options)); key != "" {
+		for _, i := range r.readKey(options, key).right {
+			answers = append(answers, options[i])
+		}
 	}
 
 	if len(answers) > 0 {
@@ -437,17 +439,14 @@ func describeAnswers(r *rest.ImportRow, c *document.Clue) {
 	var options, entered []string
 	for _, option := range c.Choices {
 		options = append(options, option.Text)
+		if isRightChoice(c, option) {
+			entered = append(entered, option.Text)
+		}
 	}
 	for _, a := range c.Answers {
 		switch a.Kind {
 		case answer.Text, answer.Number:
 			entered = append(entered, a.Value)
-		case answer.Choice:
-			for _, option := range c.Choices {
-				if slices.Contains(answer.Selection(a.Value), option.ID) {
-					entered = append(entered, option.Text)
-				}
-			}
 		case answer.Code:
 			// The code that a table has in the place of an answer is not a hiding place.
 			if a.Value != "" && slices.Contains(r.Answers, a.Value) {

@@ -53,7 +53,7 @@ var (
 		`[(\[]?([a-hA-H])(?:\.?[)\]）]\s*|(?:[.:]| -)\s+)`)
 	markedStart = regexp.MustCompile(`^(?:[-*] )?\[[xX*]\]|^\*\S|^[✓✔✅]`)
 	markedEnd   = pattern(`\s*(?:[*✓✔✅]\x{fe0f}?|[(–-] ?(?:correct[ae]?|correct answer|richtig)\)?)$`)
-	bold        = regexp.MustCompile(`\*\*(\S(?:.*?\S)?)\*\*`)
+	bold        = regexp.MustCompile(`\B\*\*(\S(?:.*?\S)?)\*\*`) // but not in 2**3 + 3**2
 	inBrackets  = regexp.MustCompile(`^[(（]([^()]+)[)）]$`)
 	ruler       = regexp.MustCompile(`^(?:[-=_*~#—] ?){3,}$`)
 
