@@ -167,6 +167,8 @@ func TestLostValuesAreMarked(t *testing.T) {
 		"Question,Option 1,Option 2,Answer\nFish?,B) Cod,A) Cow,B",
 		"Question,Answer,Hint\nWhere?,S(3,4)",
 		"1. Count lines?\nAnswer: ls|wc",
+		"name: a\nflags: [x, {type: hash, content: y}]",
+		"name: a\nflags: [x]\nscheduled_at: soon",
 		"name: a\nvalue: many\nflags: [x]",
 		"name: a\nflags: [x, " + strings.Repeat("y", document.MaxAnswerChars+1) + "]",
 		"name,value,state,flags\na,1.5,visible,x",

@@ -31,7 +31,7 @@ func challenge(b *build.Builder, c *build.Clue, n, dynamic *decode.Node) {
 	case "all":
 		c.Require = document.RequireAll
 	default:
-		c.Note("the logic %s is not supported, so any one flag solves it", decode.Quote(logic))
+		c.Lost("the logic %s is not supported, so any one flag solves it", decode.Quote(logic))
 	}
 
 	state := strings.ToLower(n.Str("state"))
@@ -67,7 +67,7 @@ func parseTime(c *build.Clue, field, s string) fsm.Time {
 		}
 	}
 	if s != "" {
-		c.Note("%s was left out, because %s is not a time", field, decode.Quote(s))
+		c.Lost("%s was left out, because %s is not a time", field, decode.Quote(s))
 	}
 	return 0
 }
@@ -108,7 +108,7 @@ func setValue(c *build.Clue, n, dynamic *decode.Node) {
 	case "linear":
 		scoring.Linear = true
 	default:
-		c.Note("the decay function %s is unknown, so its points are fixed; scoring.values can list any curve",
+		c.Lost("the decay function %s is unknown, so its points are fixed; scoring.values can list any curve",
 			decode.Quote(function))
 		return
 	}
@@ -124,7 +124,7 @@ func addFlag(b *build.Builder, c *build.Clue, n *decode.Node) {
 	a := answer.Answer{Value: cmp.Or(n.Text, n.Raw("content")), Normalize: answer.Trim}
 	ignoreCase := n.Str("data") == "case_insensitive"
 	if data := n.Str("data"); !ignoreCase && data != "" && data != "case_sensitive" {
-		c.Note("a flag is case-sensitive, because its data is %s and not \"case_insensitive\"", decode.Quote(data))
+		c.Lost("a flag is case-sensitive, because its data is %s and not \"case_insensitive\"", decode.Quote(data))
 	}
 
 	switch kind := n.Str("type"); kind {
@@ -138,7 +138,7 @@ func addFlag(b *build.Builder, c *build.Clue, n *decode.Node) {
 			return
 		}
 	default:
-		c.Note("a flag of the type %s was left out", decode.Quote(kind))
+		c.Lost("a flag of the type %s was left out", decode.Quote(kind))
 		return
 	}
 	c.Answers = append(c.Answers, a)

@@ -101,7 +101,7 @@ func regexProblem(err error) string {
 // translateRegex converts the value of a regex flag, and reports whether it is usable.
 func translateRegex(b *build.Builder, c *build.Clue, a *answer.Answer) bool {
 	if b.RegexSize > document.MaxHuntRegex || len(a.Value) > 4*document.MaxAnswerChars {
-		c.Note("a regex flag was left out, because it is too long, or the hunt has too many")
+		c.Lost("a regex flag was left out, because it is too long, or the hunt has too many")
 		return false
 	}
 
@@ -112,7 +112,7 @@ func translateRegex(b *build.Builder, c *build.Clue, a *answer.Answer) bool {
 		re, err = syntax.Parse(translated, syntax.Perl)
 	}
 	if err != nil {
-		c.Note("the regex flag %s was left out, because it has no equivalent in RE2: %s",
+		c.Lost("the regex flag %s was left out, because it has no equivalent in RE2: %s",
 			decode.Quote(source), decode.Truncate(regexProblem(err), 100))
 		return false
 	}
