@@ -93,7 +93,7 @@ func TestDynamicValues(t *testing.T) {
 		h := newTestHunt(t, dynamicClues, "red", "blue", "green", "gray", "crew")
 		h.must(t, nil, "PATCH", "/v1/hunts/h/teams/crew", apitest.Organizer, `{"kind":"test"}`)
 		h.guess("crew", "a", "apple")
-		h.wantValues("crew", "a 500 0 0", "b 100 0 0", "c 50 0 0")
+		h.wantValues("crew", "a 500 0 30", "b 100 0 0", "c 50 0 0") // it sees the bonus, which red still gets
 		for _, team := range []string{"red", "blue", "green"} {
 			h.advance(time.Second)
 			h.guess(team, "a", "apple")

@@ -107,7 +107,7 @@ func TestFilesFollowTheConsole(t *testing.T) {
 			{"format=report", ",", 0, "Bo 10|Bo 2|Dev|Fay|Émile"},
 			{"lang=es&division=5a", ";", 2, "Émile|Dev|Fay"},
 			{"lang=es&division=5a", ";", 0, "1||"},
-			{"division=5a", ",", 2, "Émile|Fay|Dev"},
+			{"division=5a", ",", 2, "Émile|Dev|Fay"},
 		} {
 			if got := h.column("/results?"+tt.query, tt.delimiter, tt.column); got != tt.want {
 				t.Errorf("%s: got %s, want %s", tt.query, got, tt.want)
