@@ -40,6 +40,12 @@ type Range struct {
 // Contains reports whether s lies in r.
 func (r Range) Contains(s Slot) bool { return r.First <= s && s <= r.Last }
 
+// Intersect returns the slots that both ranges have, or false if there is no such slot.
+func (r Range) Intersect(other Range) (Range, bool) {
+	shared := Range{First: max(r.First, other.First), Last: min(r.Last, other.Last)}
+	return shared, shared.First <= shared.Last
+}
+
 // Width returns the number of slots in r.
 func (r Range) Width() int { return int(r.Last) - int(r.First) + 1 }
 

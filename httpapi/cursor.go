@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"hash/crc32"
@@ -17,6 +18,8 @@ type listing struct {
 	route  string
 	hunt   fsm.HuntRef
 	filter string // the parameters that select rows
+
+	maxLength int // of a token, in characters; 0 means maxCursor
 }
 
 // A page token is the base64url encoding of
@@ -52,7 +55,7 @@ func (l listing) position(token string) (*wire.Reader, error) {
 	if token == "" {
 		return nil, nil
 	}
-	if len(token) > maxCursor {
+	if len(token) > cmp.Or(l.maxLength, maxCursor) {
 		return nil, errCursor
 	}
 	b, err := base64.RawURLEncoding.DecodeString(token)

@@ -19,6 +19,7 @@ var hintRoutes = []route{
 	bind(rest.AdjustTeam, adjustTeam),
 	bind(rest.UndoAdjustment, undoAdjustment),
 	bind(rest.GetTimeline, getTimeline),
+	bind(rest.GetHuntTimeline, getHuntTimeline),
 }
 
 func takeHint(c *call, _ rest.TeamPath, in rest.NewHint) (*rest.TakenHint, error) {

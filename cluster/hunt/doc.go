@@ -33,6 +33,7 @@
 //	organize   the judges' inbox, rejudging, and the erasure of personal data
 //	changes    several changes of a hunt as one request
 //	archive    export, import and restore of one hunt
+//	timeline   follows the events of all teams with a cursor
 //	webhook    delivers events to other systems
 //
 // The code that only prepares a hunt, such as imports and rehearsals, is in httpapi/internal/authoring.

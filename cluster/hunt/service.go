@@ -24,6 +24,7 @@ import (
 	"cairn/cluster/hunt/prizes"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
+	"cairn/cluster/hunt/timeline"
 	"cairn/cluster/hunt/webhook"
 	"cairn/cluster/worker"
 )
@@ -70,6 +71,7 @@ type Service struct {
 	Guesses    *organize.Guesses
 	Changes    *changes.Service
 	Archives   *archive.Service
+	Timeline   *timeline.Service
 	Webhooks   *webhook.Service
 
 	meta       engine.Metadata
@@ -140,7 +142,8 @@ func New(e engine.Engine, conf Config) *Service {
 		Guesses: s.Guesses,
 	}
 	s.Archives = archive.New(e, s.Editor, s.Workers, s.Hunts, s.Media, s.Highlights, s.notices)
-	s.Webhooks = webhook.New(e, conf.Logger, conf.WebhookNetworks)
+	s.Timeline = timeline.New(e, s.Cache, s.values)
+	s.Webhooks = webhook.New(e, s.Timeline, conf.Logger, conf.WebhookNetworks)
 	return s
 }
 

@@ -22,6 +22,11 @@ var gated = map[string][]string{
 	"a combined change of a hunt":      {"catalog.ChangeHunt"},
 	"replacing a decision":             {"game.Decide.Replaces"},
 
+	"a hunt's timeline":      {"view.ListEvents", "view.Cursor.Window", "game.storedState.RewrittenAt"},
+	"the event team.changed": {"view.ListMilestones.Results"},
+	"the time of a deletion": {"game.registered.deletedAt"},
+	"the time of an import":  {"game.submitted.importedAt"},
+
 	"a visitor that keeps its prize": {"game.tokenRotated.keepsToken"},
 	"keeping the date of an erasure": {
 		"catalog.Hunt.Returned", "catalog.Hunt.GraceEnded", "catalog.Hunt.Closed", "catalog.AdvanceHunt.Returned",

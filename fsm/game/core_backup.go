@@ -118,7 +118,9 @@ func (b *Backup) addPartition(h *hunt, numbers map[fsm.ClueID]uint32, dropsRevis
 
 	// Without its tombstone, the prize of a deleted team would go to the next team with its id.
 	for id, gone := range h.deleted.Scan {
-		b.addJournal(id, []partition.Record{recordOfEvent(gone)}, nil)
+		stored := recordOfEvent(gone.deleted)
+		stored.Data = marshal(new(newRecord(gone.at, gone.deleted)))
+		b.addJournal(id, []partition.Record{stored}, nil)
 	}
 
 	for ledgerID, l := range h.ledgers.Scan { // a compacted ledger may not fit in an entry

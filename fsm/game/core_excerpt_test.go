@@ -14,11 +14,11 @@ import (
 
 // localFields are the fields of events that archives leave out on purpose; see hunt.detach.
 var localFields = map[string][]string{
-	"registered":         {"joinCode", "predecessor", "imported"},
+	"registered":         {"joinCode", "predecessor", "imported", "deletedAt"},
 	"token_rotated":      {"generation", "expired", "joinCode", "keepsToken"},
 	"join_code_replaced": {"joinCode"},
 	"pack_stored":        {"version"},
-	"submitted":          {"address"},
+	"submitted":          {"address", "importedAt"},
 	"late":               {"address"},
 	"prize":              {"version"},
 	"reset":              {"Lineage"},

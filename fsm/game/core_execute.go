@@ -70,7 +70,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 
 		switch teamless, isTeamless := cmd.(teamlessCommand); {
 		case rec.rewrite != nil:
-			err = h.commitRewrite(tx, c, rec)
+			err = h.commitRewrite(tx, c, rec, now)
 		case isTeamless && len(rec.events) > 0:
 			err = teamless.commit(h, tx, c, rec)
 		default:

@@ -67,7 +67,7 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 	if kind.player {
 		t.Stored += int32(len(stored.Key) + len(stored.Data) + state.BytesPerRecord)
 	}
-	indexMilestone(t, rec)
+	h.indexEvent(t, rec)
 	h.updateMemory(t)
 	h.Visitors.Add(t)
 
@@ -117,15 +117,20 @@ func movesRelease(rec *record) bool {
 	return kindOfEvent(rec.events[0]).repair || find[*released](rec) != nil || find[*started](rec) != nil
 }
 
-// indexMilestone marks the team's last record, once it is folded, if it is a milestone: a new solve or a new inbox
-// item, of which other systems are notified. A record that only moves a solve in time is no milestone. The times of a
-// team's milestones never decrease.
-func indexMilestone(t *state.Team, rec *record) {
+// indexEvent notes the team's last record, once it is folded, for the clients that follow the hunt; see
+// query_follow.go. A milestone is a new solve or a new inbox item. A record that only moves a solve in time is no
+// milestone.
+func (h *hunt) indexEvent(t *state.Team, rec *record) {
+	t.LastRecord = max(t.LastRecord, rec.at, rec.importedAt())
+	h.lastRecord = max(h.lastRecord, t.LastRecord)
+
 	seq := uint32(t.Journal.Len())
 	replaced := find[*unsolved](rec)
 	newSolve := find[*solved](rec) != nil && (replaced == nil || replaced.void)
 	if newSolve || t.Item(seq) != nil {
 		t.MarkLast(state.MarkMilestone)
-		t.LastMilestone = rec.at
+	}
+	if !t.IsSubmission(seq) && kindOfEvent(rec.events[0]).profile && !rec.missesPrize() {
+		t.MarkLast(state.MarkKept)
 	}
 }

@@ -314,7 +314,7 @@ func TestRegistriesAreCovered(t *testing.T) {
 		tags[kindOfEvent(new(ledgerChanged)).number] = true
 	}
 	for _, tombstone := range h.deleted.Values() {
-		tags[kindOfEvent(tombstone).number] = true
+		tags[kindOfEvent(tombstone.deleted).number] = true
 	}
 	for _, c := range goldenCommands(nil) {
 		if _, rewrites := c.Command.(interface{ rewrites() }); rewrites || c.Command.Header().Team == mugLedger.Team {

@@ -27,8 +27,11 @@ import (
 //  5. The invariants of index.Hunt hold.
 type hunt struct {
 	index.Hunt
-	encoded []byte                            // the encoding of Durable, the history of the rules
-	deleted ordered.Map[fsm.TeamID, *deleted] // the tombstones of deleted teams; these ids are not in Teams
+	encoded []byte                             // the encoding of Durable, the history of the rules
+	deleted ordered.Map[fsm.TeamID, tombstone] // these ids are not in Teams
+
+	lastRecord  fsm.Time // no record of a team or a tombstone is later
+	rewrittenAt fsm.Time // when a journal last changed without an event that says so; see rewrite.unannounced
 
 	ledgers ordered.Map[fsm.TeamID, *prizeLedger] // by rules.LedgerID; these ids are not in Teams either
 	gone    gonePrizes                            // the prizes that have run out under the installed version
@@ -73,14 +76,14 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 func emptyHunt() *hunt {
 	return &hunt{
 		Hunt:    index.New(),
-		deleted: ordered.NewMap[fsm.TeamID, *deleted](),
+		deleted: ordered.NewMap[fsm.TeamID, tombstone](),
 		ledgers: ordered.NewMap[fsm.TeamID, *prizeLedger](),
 	}
 }
 
 // State implements partition.Hunt. It encodes what a snapshot must hold besides the rules and the journals.
 func (h *hunt) State() []byte {
-	return wire.Marshal(storedState{h.encoded, h.Claims, h.PastVisits, h.gone})
+	return wire.Marshal(storedState{h.encoded, h.Claims, h.PastVisits, h.gone, h.rewrittenAt})
 }
 
 // storedState is the part of a snapshot that is neither rules nor a journal.
@@ -90,6 +93,8 @@ type storedState struct {
 
 	PastVisits view.Visits `cbor:"50,keyasint,omitempty"`
 	Gone       gonePrizes  `cbor:"80,keyasint,omitempty"`
+
+	RewrittenAt fsm.Time `cbor:"200,keyasint,omitempty" level:"7"`
 }
 
 func (h *hunt) decodeState(data []byte) error {
@@ -101,6 +106,7 @@ func (h *hunt) decodeState(data []byte) error {
 	h.Claims = stored.Claims
 	h.PastVisits = stored.PastVisits
 	h.gone = stored.Gone
+	h.rewrittenAt = stored.RewrittenAt
 	s := &h.Durable
 	if err := wire.UnmarshalStrict(stored.Durable, s); err != nil {
 		return err
@@ -217,6 +223,7 @@ func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
 	h.ledgers, child.ledgers = index.SplitMap(h.ledgers, moves)
 	child.teamsMemory = sumTeamsMemory(child)
 	h.teamsMemory -= child.teamsMemory
+	h.lastRecord, child.lastRecord = h.findLastRecord(), child.findLastRecord()
 	return child
 }
 

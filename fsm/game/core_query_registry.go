@@ -46,6 +46,7 @@ func init() {
 	registerQuery(Reader.GetSpan)
 	registerQuery(Reader.ScanGuesses)
 	registerQuery(Reader.ListMilestones)
+	registerQuery(Reader.ListEvents)
 	registerQuery(Reader.GetBlob)
 	registerQuery(Reader.GetHuntBlobs)
 	registerQuery(Reader.FindBlobs)

@@ -59,6 +59,7 @@ func (h *hunt) RetimeState(move func(fsm.Time) fsm.Time) []byte {
 	// A judge's claim on an inbox item expires ClaimTTL after the log time at which it was taken. That time moves, and
 	// the claim's duration stays the same.
 	moved := storedState{Durable: wire.Marshal(&durable), Claims: slices.Clone(h.Claims), PastVisits: h.PastVisits}
+	moved.RewrittenAt = move(h.rewrittenAt)
 	for i := range moved.Claims {
 		c := &moved.Claims[i]
 		c.Expires = move(c.Expires-state.Micros(ClaimTTL)) + state.Micros(ClaimTTL)

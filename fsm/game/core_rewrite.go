@@ -33,6 +33,10 @@ type rewrite struct {
 	useReserve  bool           // for the command's record; see partition.Journal.AppendReserved
 	visitor     *state.Team    // if it is set, the only effect is to delete this visitor
 
+	// unannounced means that the new journal differs in the past, and has no new event that says so. Clients that
+	// follow the hunt must then read it again.
+	unannounced bool
+
 	removeFile *[sha256.Size]byte // the hash of a single file of the team, or nil
 
 	growth  int64            // bytes of memory that an import adds
@@ -47,7 +51,7 @@ func (w *rewrite) keep(stored partition.Record) *fsm.Error {
 
 // commitRewrite applies rec.rewrite: it replaces the team's journal, and removes the files and cells that the rewrite
 // names. If the new journal has no records, the old journal stays in place.
-func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record) *fsm.Error {
+func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record, now fsm.Time) *fsm.Error {
 	w := rec.rewrite
 	if w.visitor != nil {
 		w.removed = h.deleteVisitor(tx, w.visitor)
@@ -75,6 +79,10 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 		h.Ruleset = *w.rules
 		h.encoded = wire.Marshal(&h.Durable)
 		h.Rescore()
+	}
+	if w.unannounced && h.level() >= 7 {
+		tx.SaveState()
+		h.rewrittenAt = now
 	}
 	if w.journal.Len() > 0 {
 		tags := TagProgress | TagRewritten

@@ -80,6 +80,13 @@ func (l shownTimeline) digest(n uint32) (d view.Digest) {
 // nil.
 func timelineOf(h *hunt, t *state.Team, v *index.Valuer, after uint32) iter.Seq[*view.Entry] {
 	return func(yield func(*view.Entry) bool) {
+		scoredRecords(h, t, v, after)(func(_ *record, entry *view.Entry) bool { return yield(entry) })
+	}
+}
+
+// scoredRecords is timelineOf for a caller that also needs the records.
+func scoredRecords(h *hunt, t *state.Team, v *index.Valuer, after uint32) iter.Seq2[*record, *view.Entry] {
+	return func(yield func(*record, *view.Entry) bool) {
 		l := newScoreLedger(h, t, v)
 		l.seek(t, after)
 
@@ -88,7 +95,7 @@ func timelineOf(h *hunt, t *state.Team, v *index.Valuer, after uint32) iter.Seq[
 			rec := mustDecode(t.Journal.At(int(i)))
 			entry = entryOf(h, t, rec, i+1)
 			l.applyToEntry(rec, &entry)
-			if !yield(&entry) {
+			if !yield(rec, &entry) {
 				return
 			}
 		}

@@ -60,7 +60,8 @@ func (cmd *Erase) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Err
 		w.journal = partition.Journal{}
 	} else {
 		// If the journal has no room for the event, the data is erased all the same.
-		_ = w.keep(partition.Record{Kind: kindOf(cmd).number, Data: marshal(new(newRecord(now, &erased{})))})
+		event := partition.Record{Kind: kindOf(cmd).number, Data: marshal(new(newRecord(now, &erased{})))}
+		w.unannounced = w.keep(event) != nil
 	}
 	return record{rewrite: w}, nil
 }

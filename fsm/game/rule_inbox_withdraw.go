@@ -87,7 +87,7 @@ func (cmd *WithdrawPhoto) decide(h *hunt, t *state.Team, now fsm.Time) (record, 
 	if hiddenFilesOf(t)[cmd.Media] {
 		e.hiddenFile = fingerprint(cmd.Media)
 	}
-	_ = w.journal.AppendReserved(kindWithdrawPhoto, cmd.Key, marshal(new(h.withdrawal(t, e, now))))
+	w.unannounced = w.journal.AppendReserved(kindWithdrawPhoto, cmd.Key, marshal(new(h.withdrawal(t, e, now)))) != nil
 	return record{rewrite: w}, nil
 }
 

@@ -60,7 +60,7 @@ func (cmd *AcceptClaims) validate() *fsm.Error {
 func (cmd *AcceptClaims) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	// A claim is bounded by the unlock of its clue, which follows from the new times of the earlier records. Each
 	// record is therefore folded into a copy of the team before the next is changed.
-	w := &rewrite{keepsData: true}
+	w := &rewrite{keepsData: true, unannounced: true}
 	copied := h.sharingRules()
 	steps := 0
 	copied.UnlockSteps = &steps

@@ -71,7 +71,7 @@ func (cmd *RestoreTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 	}
 
 	// A record that Fold rejects after the commit would stop every replica, so a scratch hunt folds all records first.
-	w := &rewrite{rules: adopted}
+	w := &rewrite{rules: adopted, unannounced: true}
 	scratch := emptyHunt()
 	scratch.Ruleset = *cmp.Or(adopted, &h.Ruleset)
 	for i, stored := range append(recordsOf(existing), cmd.Part.Records[known:]...) {

@@ -259,6 +259,9 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 
 	e := cmd.newEvent(h, t, clue, timing)
 	e.withheld = withheld
+	if at < now && h.level() >= 7 {
+		e.importedAt = now
+	}
 	if clue == "" {
 		if err := cmd.decideUnknownCode(h, t, e, now); err != nil {
 			return record{}, err

@@ -53,6 +53,9 @@ type submitted struct {
 
 	price    state.Terms // that was in force, for a wrong answer
 	reopened bool        // the clue had a void solve; see state.Scoring.IsVoid
+
+	// importedAt is the log time of the command, if an import has given the record an earlier time; see loggedAt.
+	importedAt fsm.Time `level:"7"`
 }
 
 // details holds the fields of a submitted event that a text answer to a clue
@@ -146,6 +149,7 @@ func (e *submitted) rescore(l *scoreLedger, at fsm.Time) {
 
 func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	t.Retention.Play(at)
+	t.HasImportedGuess = t.HasImportedGuess || e.importedAt != 0
 	if e.clue != state.NoClue || e.verdict != view.VerdictIncorrect {
 		if err := h.CheckClues(e.clue); err != nil {
 			return err
@@ -244,6 +248,7 @@ func (e *submitted) describe(h *hunt, t *state.Team, entry *view.Entry) {
 func (e *submitted) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
 	e.queued.retime(move)
 	retimeOptional(&e.struckAt, move)
+	retimeOptional(&e.importedAt, move)
 }
 
 func (e *submitted) code(c *wire.Codec) {
@@ -280,6 +285,7 @@ func (e *submitted) code(c *wire.Codec) {
 	wire.Added(c, 12, &e.reopened, wire.Bool)
 	wire.Added(c, 13, &e.shared, wire.Bool)
 	wire.Added(c, 14, &e.hidden, wire.Bool)
+	wire.Added(c, 15, &e.importedAt, wire.Signed)
 }
 
 func (d *details) code(c *wire.Codec) {
@@ -399,7 +405,7 @@ func (e *submitted) erase(cmd *Erase, h *hunt, _ *state.Team) {
 
 // detach prepares the event for an export to an archive. It clears the hash of the sender's network address, which is
 // personal data, and means nothing in another hunt.
-func (e *submitted) detach(*hunt, *state.Team) { e.address = 0 }
+func (e *submitted) detach(*hunt, *state.Team) { e.address, e.importedAt = 0, 0 }
 
 func (*submitted) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) {}
 

@@ -98,9 +98,15 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 
 	// If a deleted team had the same id, the new team continues its token generations, so that the old tokens stay
 	// invalid.
-	predecessor, recreated := h.deleted.Get(cmd.Team)
+	replaced, recreated := h.deleted.Get(cmd.Team)
+	predecessor := replaced.deleted
 	if gone := deref(predecessor); gone.generation+1 < cmd.MinGeneration {
 		predecessor = &deleted{cmd.MinGeneration - 1, gone.Lineage}
+	}
+
+	var deletedAt fsm.Time
+	if h.level() >= 7 {
+		deletedAt = replaced.at
 	}
 
 	rec := newRecord(now, &registered{
@@ -113,6 +119,7 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		timeLimit:   cmd.TimeLimit,
 		position:    cmd.Position,
 		predecessor: predecessor,
+		deletedAt:   deletedAt,
 		visitDay:    cmd.VisitDay,
 		categories:  cmd.Categories,
 
@@ -159,6 +166,9 @@ type registered struct {
 	divisionOnly bool // see state.Team.DivisionOnly
 	categories   rules.CategorySet
 	joined       bool // see state.Team.CreatorJoined
+
+	// deletedAt is the time of the predecessor's tombstone. A client that follows the hunt may not have read it yet.
+	deletedAt fsm.Time `level:"7"`
 }
 
 func (e *registered) code(c *wire.Codec) {
@@ -180,6 +190,7 @@ func (e *registered) code(c *wire.Codec) {
 	wire.Added(c, 3, &e.divisionOnly, wire.Bool)
 	wire.Added(c, 4, &e.categories, codeCategories)
 	wire.Added(c, 5, &e.joined, wire.Bool)
+	wire.Added(c, 6, &e.deletedAt, wire.Signed)
 }
 
 func codeCategories(c *wire.Codec, set *rules.CategorySet) {
@@ -246,11 +257,13 @@ func (e *registered) fields(f *field.Walker) {
 func (e *registered) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
 	e.opened = move(e.opened)
 	e.imported = move(e.imported)
+	e.deletedAt = move(e.deletedAt)
 }
 
 func (e *registered) detach(h *hunt, t *state.Team) {
 	e.joinCode = ""
 	e.predecessor = nil
+	e.deletedAt = 0
 	e.opened = exportedOpening(h, t)
 	e.imported = 0
 }
@@ -261,7 +274,9 @@ func (e *registered) attach(h *hunt, _ *state.Team, cmd *ImportTeam, now fsm.Tim
 	if cmd.KeepsPeriod {
 		e.imported = 0
 	}
-	e.predecessor, _ = h.deleted.Get(cmd.Team)
+	replaced, _ := h.deleted.Get(cmd.Team)
+	e.predecessor = replaced.deleted
+	e.deletedAt = 0
 }
 
 func (e *registered) erase(cmd *Erase, _ *hunt, _ *state.Team) {

@@ -60,6 +60,12 @@ type deleted struct {
 	state.Lineage
 }
 
+// tombstone is a deleted event with the time of its record, which is 0 if it was restored from a backup of version 2.1.
+type tombstone struct {
+	*deleted
+	at fsm.Time
+}
+
 func (e *deleted) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.generation)
 	codeLineage(c, &e.Lineage)
@@ -77,7 +83,8 @@ func (e *deleted) foldJournal(h *hunt, id fsm.TeamID, j *partition.Journal, rec 
 	if j.Len() > 1 || len(rec.events) > 1 || !isTeamID(id) {
 		return errTombstone
 	}
-	h.deleted.Set(id, e)
+	h.deleted.Set(id, tombstone{e, rec.at})
+	h.lastRecord = max(h.lastRecord, rec.at)
 	h.teamsMemory += e.estimateMemory()
 	return nil
 }

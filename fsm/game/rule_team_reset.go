@@ -41,7 +41,7 @@ func (cmd *ResetTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm
 	for i := range t.Journal.Len() {
 		stored := t.Journal.At(i)
 		switch rec := mustDecode(stored); {
-		case kindOfEvent(rec.events[0]).profile && !rec.missesPrize():
+		case t.IsKept(uint32(i + 1)):
 			rec.score = 0
 			rec.events = rec.events[:1]
 			stored.Data = marshal(rec)

@@ -74,7 +74,8 @@ func Pages[Params, Out any](
 // selectNextPage copies the NextPageToken of *page to the PageToken of *params. It reports false after the last page.
 func selectNextPage(params, page any) bool {
 	token := reflect.ValueOf(page).Elem().FieldByName("NextPageToken")
-	if !token.IsValid() || token.IsZero() {
+	timeline, isTimeline := page.(*rest.HuntTimeline) // its last page has a token too
+	if !token.IsValid() || token.IsZero() || (isTimeline && !timeline.HasMore) {
 		return false
 	}
 	reflect.ValueOf(params).Elem().FieldByName("PageToken").Set(token)

@@ -38,17 +38,17 @@ type WebhookPath struct {
 
 // NewWebhook is a request to send a hunt's events to a URL.
 type NewWebhook struct {
-	URL    string   `json:"url"`                                                             // http or https, at a public address unless the operator allows others
-	Events []string `json:"events,omitempty" enum:"clue.solved,team.finished,inbox.created"` // the types to send; the default is all
+	URL    string   `json:"url"`                                                                          // http or https, at a public address unless the operator allows others
+	Events []string `json:"events,omitempty" enum:"clue.solved,team.finished,inbox.created,team.changed"` // the types to send; the default is all but team.changed
 }
 
 // Webhook is a subscription to a hunt's events, with the state of its deliveries.
 type Webhook struct {
-	ID      string   `json:"id"`                                                    // identifies the webhook, to delete it
-	URL     string   `json:"url"`                                                   // where events are posted
-	Events  []string `json:"events" enum:"clue.solved,team.finished,inbox.created"` // the types that are sent
-	Secret  string   `json:"secret,omitempty"`                                      // the key of the signatures; present only when it is created
-	Created fsm.Time `json:"created_at"`                                            // earlier events are not sent
+	ID      string   `json:"id"`                                                                 // identifies the webhook, to delete it
+	URL     string   `json:"url"`                                                                // where events are posted
+	Events  []string `json:"events" enum:"clue.solved,team.finished,inbox.created,team.changed"` // the types that are sent
+	Secret  string   `json:"secret,omitempty"`                                                   // the key of the signatures; present only when it is created
+	Created fsm.Time `json:"created_at"`                                                         // earlier events are not sent
 
 	Delivered    uint64    `json:"delivered"`               // the number of requests that the receiver has confirmed
 	DeliveredAt  *fsm.Time `json:"delivered_at,omitempty"`  // when it confirmed the latest
@@ -63,20 +63,24 @@ type Webhooks struct {
 
 // WebhookEvent is the body that a webhook's receiver gets.
 type WebhookEvent struct {
-	Type      string      `json:"type" enum:"clue.solved,team.finished,inbox.created"` // what happened
-	Timestamp fsm.Time    `json:"timestamp"`                                           // when it was recorded
-	Data      WebhookData `json:"data"`                                                // the details
+	Type      string      `json:"type" enum:"clue.solved,team.finished,inbox.created,team.changed"` // what happened
+	Timestamp fsm.Time    `json:"timestamp"`                                                        // when it was recorded
+	Data      WebhookData `json:"data"`                                                             // the details
 }
 
 // WebhookData describes what happened to a team.
 type WebhookData struct {
 	Hunt     fsm.HuntID `json:"hunt"`                                 // the hunt's id
 	Team     fsm.TeamID `json:"team"`                                 // the team's id
-	TeamName string     `json:"team_name"`                            // the team's name when the event was sent
+	TeamName string     `json:"team_name"`                            // the team's name when the event was sent; empty for a deletion
 	Test     bool       `json:"test"`                                 // it is a test team
-	Seq      uint32     `json:"seq"`                                  // the event's position in the team's timeline
+	Seq      uint32     `json:"seq"`                                  // the event's position in the team's timeline; 0 for a deletion
 	Clue     fsm.ClueID `json:"clue,omitempty"`                       // the clue's id; absent for a general question
 	SolvedAt *fsm.Time  `json:"solved_at,omitempty"`                  // the time that counts; after a review or a rejudge, that of the guess
 	Item     string     `json:"item,omitempty"`                       // for inbox.created: the item's id
 	Kind     string     `json:"kind,omitempty" enum:"question,photo"` // for inbox.created: the kind of the item
+
+	Score  *int64 `json:"score,omitempty"`                                    // for team.changed: the team's new score
+	Change string `json:"change,omitempty"`                                   // for team.changed: the type of the event in the hunt's timeline, such as hint, adjustment, reset or deleted
+	Status string `json:"status,omitempty" enum:"active,hidden,disqualified"` // for team.changed: the team's new status, if that was set
 }

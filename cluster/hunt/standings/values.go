@@ -187,6 +187,11 @@ func (c *ValueCache) valuation(
 	return v.Valuation, nil
 }
 
+// Current returns the valuation that staff see, from new counts. It is nil unless scores depend on the counts.
+func (c *ValueCache) Current(ctx context.Context, h *compiled.Hunt, cons engine.Consistency) (*view.Valuation, error) {
+	return c.valuation(ctx, h, 0, cons)
+}
+
 // Shared returns values whose read began at most a second before the call, or for a strong read
 // after it. Only a strong read fails: any other falls back to the last known values, or else to
 // those of a hunt without solves.

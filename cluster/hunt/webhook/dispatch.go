@@ -1,10 +1,8 @@
 package webhook
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"cairn/cluster/delay"
@@ -130,7 +128,7 @@ func (s *Service) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more
 	readCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	w.startBy(s.meta.Now())
-	pages, err := readMilestones(readCtx, s.engine, hunt, w.Cursors)
+	pages, err := s.read(readCtx, w, hunt, w.Cursors, engine.Stale)
 	if err != nil {
 		s.log.Debug("failed to read a webhook's events; will retry", "hunt", hunt.ID, "webhook", w.ID, "err", err)
 		return false, false
@@ -148,17 +146,14 @@ func (s *Service) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more
 	}
 	err = g.Wait(ctx)
 
-	// The pages' ranges replace those that they cover. They differ if a cursor spanned several partitions.
-	w.Cursors = w.Cursors.outside(pages)
 	for i, r := range results {
-		w.Cursors = append(w.Cursors, view.RangeCursor{Slots: pages[i].Slots, After: r.after})
+		w.Cursors = w.Cursors.Advance(pages[i].Slots, r.after)
 		more = more || len(pages[i].List) > 0
 		w.Delivered += r.delivered
 		if r.delivered > 0 {
 			w.DeliveredAt = s.meta.Now()
 		}
 	}
-	slices.SortFunc(w.Cursors, func(a, b view.RangeCursor) int { return cmp.Compare(a.Slots.First, b.Slots.First) })
 
 	if err == nil {
 		w.Failure = ""
@@ -183,7 +178,7 @@ type pageResult struct {
 // deliver sends the events of a page in order, until one fails. The cursor advances only over whole milestones, so
 // if one has several events, a retry may repeat the earlier ones.
 func (s *Service) deliver(ctx context.Context, w *Webhook, hunt fsm.HuntRef, page *view.Milestones) pageResult {
-	r := pageResult{after: w.Cursors.at(page.Slots.First)}
+	r := pageResult{after: w.Cursors.At(page.Slots.First)}
 	deadline := time.Now().Add(pageTime)
 	for i := range page.List {
 		if _, ok := s.hunt(w); !ok || time.Now().After(deadline) {

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/hunt/timeline"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
-	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -90,20 +90,6 @@ func TestErrorsDoNotQuoteTheReceiver(t *testing.T) {
 	}
 }
 
-func TestSplitPartitionsInheritTheCursor(t *testing.T) {
-	c := Cursors{
-		{Slots: fsm.Range{Last: 99}, After: view.Cursor{At: 1}},
-		{Slots: fsm.Range{First: 100, Last: 199}, After: view.Cursor{At: 2}},
-	}
-	for slots, want := range map[fsm.Range]fsm.Time{
-		{Last: 49}: 1, {First: 50, Last: 99}: 1, {First: 100, Last: 199}: 2,
-	} {
-		if got := c.at(slots.First).At; got != want {
-			t.Errorf("%v continues from %d, want %d", slots, got, want)
-		}
-	}
-}
-
 func FuzzDecode(f *testing.F) {
 	c := atrest.New([32]byte{})
 	stored := (&Webhook{URL: "https://example.org", Types: Types, Key: []byte("key"), Created: 1}).Stored(c,
@@ -124,7 +110,7 @@ func FuzzDecode(f *testing.F) {
 
 func TestWebhookAddedUnderWrongClock(t *testing.T) {
 	w := Webhook{Created: 180 * fsm.MaxLead}
-	w.Cursors = make(Cursors, 2)
+	w.Cursors = make(timeline.Cursors, 2)
 	w.Cursors[0].After.At = w.Created
 	w.Cursors[1].After.At = w.Created + 1 // it has delivered events, and follows the hunt's rewind
 	w.startBy(7)

@@ -9,22 +9,17 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
-	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/timeline"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller/catalog"
-	"cairn/fsm/game"
-	"cairn/fsm/game/view"
-	"cairn/fsm/partition"
 )
 
 // Service manages webhooks, and delivers them while this node leads the controller. Its operations need
@@ -33,6 +28,7 @@ type Service struct {
 	engine engine.Engine
 	meta   engine.Metadata
 	log    *slog.Logger
+	events *timeline.Service
 
 	cipher  *atrest.Cipher
 	sender  *Sender
@@ -41,17 +37,18 @@ type Service struct {
 
 // New returns the service of a node. Webhooks may be sent to the allowed networks although they are not
 // public.
-func New(e engine.Engine, log *slog.Logger, allowed []netip.Prefix) *Service {
+func New(e engine.Engine, events *timeline.Service, log *slog.Logger, allowed []netip.Prefix) *Service {
 	return &Service{
 		engine: e,
 		meta:   e.Metadata(),
 		log:    log,
+		events: events,
 		cipher: e.Keyring().Cipher(),
 		sender: NewSender(allowed),
 	}
 }
 
-// Add subscribes a URL to the given types of event, or to all of them, once per idempotency key.
+// Add subscribes a URL to the given types of event, or to the DefaultTypes, once per idempotency key.
 func (s *Service) Add(
 	ctx context.Context, session *access.Session, key, url string, types []string,
 ) (w *Webhook, created bool, err error) {
@@ -62,14 +59,8 @@ func (s *Service) Add(
 	if err := s.sender.CheckURL(url); err != nil {
 		return nil, false, input.Invalid("url", "%v", err)
 	}
-	if types == nil {
-		types = Types
-	}
-	types = slices.Compact(slices.Sorted(slices.Values(types)))
-	unknown := func(t string) bool { return !slices.Contains(Types, t) }
-	if len(types) == 0 || slices.ContainsFunc(types, unknown) {
-		return nil, false, input.Invalid("events",
-			"must be one or more of %s; omit it for all", strings.Join(Types, ", "))
+	if types, err = s.checkTypes(ctx, types); err != nil {
+		return nil, false, err
 	}
 
 	// The id derives from the idempotency key, so a retry names the same webhook and adds none.
@@ -152,36 +143,4 @@ func (s *Service) CountByCreator() map[string]int {
 		counts[w.Creator]++
 	}
 	return counts
-}
-
-// readMilestones reads what follows the cursors: one page for each intersection of a cursor's range
-// with a partition's. It reads any replica, so that polling an idle hunt adds
-// nothing to the logs.
-func readMilestones(ctx context.Context, e engine.Engine, h fsm.HuntRef, after Cursors) ([]view.Milestones, error) {
-	read := func(c engine.Consistency) ([]view.Milestones, error) {
-		pages, _, err := call.ReadAll(ctx, e, view.Scope{Hunt: h}, c,
-			view.ListMilestones{Cursors: after, Limit: PageSize})
-		return slices.Concat(pages...), err
-	}
-
-	pages, err := read(engine.Stale)
-	if err != nil {
-		return nil, err
-	}
-
-	// A partition withholds the milestones at its log time, because a later command could still add one before
-	// them. In a quiet hunt no command comes, so a Tick advances the time. Any replica may not have applied that
-	// yet, so the second read is not a stale one.
-	ticked := false
-	for _, p := range pages {
-		if p.Waiting != "" {
-			tick := &game.Tick{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: p.Waiting}}
-			_, _, err := call.Propose[game.Tick](ctx, e, admission.Bulk, tick)
-			ticked = ticked || err == nil // otherwise the next poll tries again
-		}
-	}
-	if ticked {
-		return read(engine.Default)
-	}
-	return pages, nil
 }

@@ -13,29 +13,16 @@
 package webhook
 
 import (
-	"crypto/sha256"
 	"encoding/base64"
-	"encoding/hex"
-	"encoding/json"
 	"fmt"
-	"slices"
 
+	"cairn/cluster/hunt/timeline"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
-
-// The types of event.
-const (
-	Solved   = "clue.solved"
-	Finished = "team.finished"
-	Inbox    = "inbox.created"
-)
-
-// Types lists all types of event.
-var Types = []string{Solved, Finished, Inbox}
 
 // MaxURL is the limit of a URL, in bytes.
 const MaxURL = 2048
@@ -61,45 +48,7 @@ type Progress struct {
 	Failure      string   `cbor:"3,keyasint,omitempty"` // why the latest attempt failed; empty if it did not
 	FailingSince fsm.Time `cbor:"4,keyasint,omitempty"`
 
-	Cursors Cursors `cbor:"5,keyasint,omitempty"`
-}
-
-// Cursors holds the positions that deliveries have reached, for disjoint ranges that cover all slots.
-// A range that spans several partitions is divided by the next read, and each part continues from
-// its position.
-type Cursors []view.RangeCursor
-
-// at returns the position of a slot.
-func (c Cursors) at(slot fsm.Slot) view.Cursor {
-	for _, r := range c {
-		if r.Slots.Contains(slot) {
-			return r.After
-		}
-	}
-	return view.Cursor{}
-}
-
-// outside returns the cursors of the slots that pages, which are contiguous, do not cover. A small hunt lives in
-// one partition, and only that is read. The other slots keep their cursors, because they get teams if it spreads.
-func (c Cursors) outside(pages []view.Milestones) (rest Cursors) {
-	read := fsm.Range{First: fsm.Slots - 1}
-	for _, p := range pages {
-		read = fsm.Range{First: min(read.First, p.Slots.First), Last: max(read.Last, p.Slots.Last)}
-	}
-
-	for _, r := range c {
-		if r.Slots.First < read.First {
-			below := r
-			below.Slots.Last = min(r.Slots.Last, read.First-1)
-			rest = append(rest, below)
-		}
-		if r.Slots.Last > read.Last {
-			above := r
-			above.Slots.First = max(r.Slots.First, read.Last+1)
-			rest = append(rest, above)
-		}
-	}
-	return rest
+	Cursors timeline.Cursors `cbor:"5,keyasint,omitempty"`
 }
 
 // configPurpose separates the encryption of webhooks from that of other values.
@@ -117,11 +66,8 @@ type storedConfig struct {
 // deliver the events after w.Created.
 func (w *Webhook) Stored(c *atrest.Cipher, hunt catalog.Hunt) catalog.Webhook {
 	config := wire.Marshal(storedConfig{URL: w.URL, Key: w.Key, Created: w.Created, Types: w.Types})
-	var progress Progress
 	start := view.Cursor{At: w.Created, Rewind: hunt.Rewind.Number}
-	for _, slots := range fsm.SplitSlots(maxParallel) { // even one partition is delivered concurrently
-		progress.Cursors = append(progress.Cursors, view.RangeCursor{Slots: slots, After: start})
-	}
+	progress := Progress{Cursors: timeline.Start(start, maxParallel)} // even one partition is delivered concurrently
 
 	return catalog.Webhook{
 		ID:       w.ID,
@@ -164,40 +110,4 @@ func Decode(c *atrest.Cipher, stored catalog.Webhook) (*Webhook, error) {
 		return nil, fmt.Errorf("decode the progress of webhook %s: %w", stored.ID, err)
 	}
 	return w, nil
-}
-
-// event is the same in every attempt and for every webhook, unless its team is renamed.
-type event struct {
-	id   string
-	body []byte // the API documents it as WebhookEvent
-}
-
-// events returns the events of a milestone that w subscribes to.
-func (w *Webhook) events(hunt fsm.HuntRef, m *view.Milestone) (events []event) {
-	happened := map[string]bool{Solved: m.SolvedAt != 0, Finished: m.Finish, Inbox: m.Item != ""}
-	for _, t := range Types {
-		if !happened[t] || !slices.Contains(w.Types, t) {
-			continue
-		}
-
-		data := map[string]any{"hunt": hunt.ID, "team": m.Team, "team_name": m.Name, "test": m.Test, "seq": m.Seq}
-		if m.Clue != "" {
-			data["clue"] = m.Clue
-		}
-		if t == Inbox {
-			data["kind"] = m.Item
-			data["item"] = m.ItemID
-		} else {
-			data["solved_at"] = m.SolvedAt
-		}
-		body, err := json.Marshal(map[string]any{"type": t, "timestamp": m.At, "data": data})
-		if err != nil {
-			panic(err) // it has only strings, numbers and times
-		}
-
-		// The time distinguishes the events of a team that was deleted and created again.
-		id := sha256.Sum256(fmt.Appendf(nil, "%s %d %s %d %d %s", hunt.ID, hunt.Incarnation, m.Team, m.Seq, m.At, t))
-		events = append(events, event{"msg_" + hex.EncodeToString(id[:16]), body})
-	}
-	return events
 }

@@ -86,6 +86,7 @@ const (
 	EntryLateAccepted      EntryType = "late_accepted"
 	EntryLateDismissed     EntryType = "late_dismissed"
 	EntryReset             EntryType = "reset"
+	EntryDeleted           EntryType = "deleted" // only in a hunt's timeline
 	EntryErased            EntryType = "erased"
 	EntryExpired           EntryType = "expired"
 	EntryQuestion          EntryType = "question"

@@ -116,6 +116,7 @@ GET H/teams
 GET T/submissions?page_size=2
 GET H/submissions?page_size=2
 GET T/timeline?page_size=5
+GET H/timeline?page_size=3
 GET H/leaderboard
 GET H/leaderboard/history
 GET H/stats

@@ -91,6 +91,7 @@ POST   /v1/hunts/maze/teams/red/reports                 a    f     y    f    f  
 POST   /v1/hunts/maze/results/preview                   a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/rejudge                           a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/submissions                       a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/timeline                          a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/wrong_answers                     a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/shared_answers                    a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/submissions:batch                 a    f     f    f    f        y    y      y     f

@@ -17,6 +17,9 @@ const (
 	MarkScore           // the record changes the score under some rules
 	MarkMilestone       // the record has a new solve, or an item for the judges
 
+	// MarkKept means that the record remains when its team is reset. In a submission, the bit belongs to the hash.
+	MarkKept
+
 	markFlags = MarkSubmission | MarkScore | MarkMilestone
 )
 
@@ -48,6 +51,21 @@ func (t *Team) Marked(flag mark, seqs []uint32) []uint32 {
 // IsSubmission reports whether the journal has a submission at a position, counting from 1.
 func (t *Team) IsSubmission(seq uint32) bool {
 	return seq > 0 && int64(seq) <= int64(t.Journal.Len()) && t.Mark(int(seq-1))&MarkSubmission != 0
+}
+
+// IsKept reports whether a reset of the team keeps the record at a journal position, from 1.
+func (t *Team) IsKept(seq uint32) bool {
+	return t.Mark(int(seq-1))&(MarkSubmission|MarkKept) == MarkKept
+}
+
+// CountKept returns how many of the first n records a reset keeps. After a reset, they are the journal's first records.
+func (t *Team) CountKept(n uint32) (kept uint32) {
+	for i := range n {
+		if t.IsKept(i + 1) {
+			kept++
+		}
+	}
+	return kept
 }
 
 // RecordTime returns the time of the record at a journal position, from 1. It decodes only the record's first field.

@@ -22,7 +22,7 @@ type Team struct {
 
 	Totals           // under the installed rules
 	LastEvent        fsm.Time
-	LastMilestone    fsm.Time
+	LastRecord       fsm.Time // the log time of its last record of any kind
 	Retention        retention
 	Verdicts         [view.Verdicts]int32
 	Stored           int32 // bytes of the records that count against the quota
@@ -30,6 +30,7 @@ type Team struct {
 	Retained         int32 // bytes that events have added outside the lists that EstimateMemory counts
 	ChargeNeedsSolve bool  // a charge has IfSolved, or is a ChargeWithheld
 	LostSolve        bool  // a solve of the team was revoked
+	HasImportedGuess bool  // a guess is dated before the command that recorded it
 	// DivisionOnly means that only the clues of its division count. It is false for a team of an archive that got its
 	// division under version 1.0, whose result an import must not change.
 	DivisionOnly bool
