@@ -10,11 +10,13 @@ const (
 	ReviewAnswerShown   = "answer_shown"
 	ReviewNoPlace       = "no_place"
 	ReviewGuessedPlace  = "guessed_place"
+	ReviewHidden        = "hidden"
 )
 
 func init() {
 	define(stringFormat("review", []string{
 		ReviewUnclear, ReviewNoAnswer, ReviewGuessedAnswer, ReviewAnswerShown, ReviewNoPlace, ReviewGuessedPlace,
+		ReviewHidden,
 	}))
 }
 
@@ -31,6 +33,9 @@ func (d *Document) TrackReviews(previous *Document, canStore bool) {
 		}
 		wasConfirmed := old != nil && old.Review == c.Review && !old.Unconfirmed
 		c.Unconfirmed = canStore && c.Review != "" && (c.Unconfirmed || !wasConfirmed)
+		if !canStore && c.Review == ReviewHidden { // that version rejects the word
+			c.Review = ReviewUnclear
+		}
 	}
 }
 
@@ -59,6 +64,8 @@ func ExplainReview(reason string) message.Message {
 		return message.New("The place is missing, so set the pin on the map.")
 	case ReviewGuessedPlace:
 		return message.New("The pin is only the middle of the map that the link shows. Check that it is at the place.")
+	case ReviewHidden:
+		return message.New("The source hides this clue. Delete it, or confirm that teams may see it.")
 	}
 	return message.Message{}
 }

@@ -25,8 +25,8 @@ type Listing struct {
 	// for a code that was generated for another series, and 0 for any other. Version 2.0.0 stores the hash of every
 	// generated code while registration is open, and otherwise 0.
 	CodeHash uint32 `cbor:"3,keyasint,omitempty"`
-	// Unconfirmed means that the organizer has yet to confirm a clue that an import has marked. No list uses it. It keeps
-	// the hunt from being opened, also by a request that is concurrent with the import.
+	// Unconfirmed means that the organizer has yet to confirm a clue that an import has marked. No list uses it. It
+	// keeps the hunt from being opened, also by a request that is concurrent with the import.
 	Unconfirmed bool `cbor:"129,keyasint,omitempty" level:"7"`
 }
 

@@ -23,8 +23,8 @@
 //     recognizes them by their content; see package pairing.
 //  4. Each clue is checked against its source with the matcher that will judge the teams, and is marked if it fails.
 //
-// An import asks where it does not know. A table with an unknown header has questions in Result.Table, which
-// Options.Choices answers. A row that may have been misread gets the field review.
+// An import asks where it does not know. A table whose columns are in doubt has questions in Result.Table,
+// which Options.Choices answers. A row that may have been misread gets the field review.
 package importer
 
 import (
@@ -141,7 +141,7 @@ func convertTree(b *build.Builder, names []string) (format string, _ error) {
 		return "ctfd", ctf.ConvertCTFd(b, path.Dir(path.Dir(names[i])), names)
 	}
 	if slices.Contains(names, tables.WorkbookPart) {
-		return "xlsx", tables.ConvertWorkbook(b, b.Attachments.Source)
+		return convertWorkbook(b, b.Attachments.Source)
 	}
 	if slices.Contains(names, "content.xml") || slices.Contains(names, "xl/workbook.bin") {
 		return "", decode.ErrOffice
@@ -184,7 +184,7 @@ func convertFile(b *build.Builder, data []byte, dir string) (format string, _ er
 		if err != nil {
 			return "", err
 		}
-		return "xlsx", tables.ConvertWorkbook(b, archive)
+		return convertWorkbook(b, archive)
 	}
 	if bytes.HasPrefix(data, []byte(decode.CompoundFileSignature)) {
 		return "", decode.ErrOffice
@@ -202,19 +202,41 @@ func convertFile(b *build.Builder, data []byte, dir string) (format string, _ er
 		return "", decode.ErrHunt
 	case ctf.LooksLikeChallenge(text):
 		return "ctfcli", ctf.ChallengeFile(b, text, "challenge")
-	case ctf.LooksLikeTable(text) && len(b.Options.Choices.Columns) == 0:
-		return "ctfd", ctf.ConvertTable(b, text)
 	case start == "":
 		return "", decode.Invalid("the file is empty")
 	case strings.ContainsRune(text, 0):
-		return "", decode.Invalid("the file's format is unknown; %s", decode.SupportedFormats)
+		return "", decode.Invalid("the file's format is unknown; %s; save a text as UTF-8", decode.SupportedFormats)
 	case isDeclaredTable(b, text):
 	case lists.IsGIFT(text):
 		return "", lists.ErrGIFT
 	case isList(text):
 		return "text", lists.Convert(b, text)
 	}
-	return "csv", tables.ConvertCSV(b, text)
+
+	t, err := tables.ReadCSV(b.Reader, text, tables.ClueVocabulary)
+	if err != nil {
+		return "", err
+	}
+	return convertTable(b, t, "csv")
+}
+
+func convertWorkbook(b *build.Builder, parts fs.FS) (format string, _ error) {
+	t, err := tables.ReadWorkbook(b.Reader, parts, tables.ClueVocabulary, b.Options.Choices.Sheet)
+	if err != nil {
+		return "", err
+	}
+	if pictures, _ := fs.Glob(parts, "xl/media/*"); len(pictures) > 0 {
+		b.Notes.Add(decode.WholeSource, "the pictures in the spreadsheet were not imported; add them in the editor")
+	}
+	return convertTable(b, t, "xlsx")
+}
+
+// convertTable converts a table of challenges or of other clues. format is that of its file.
+func convertTable(b *build.Builder, t *tables.Table, format string) (string, error) {
+	if ctf.IsTable(t.HeaderNames(tables.ClueVocabulary, b.Options.Choices)) {
+		return "ctfd", ctf.ConvertTable(b, t)
+	}
+	return format, tables.Convert(b, t)
 }
 
 // isDeclaredTable reports whether the organizer, the file's name or its first lines say that a text is a table.

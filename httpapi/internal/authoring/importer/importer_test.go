@@ -307,6 +307,9 @@ func TestRejected(t *testing.T) {
 		want string
 	}{
 		{" \n", fsm.Invalid, "empty"},
+		{"question,answer\n" + strings.Repeat("q,x\n", 2001), fsm.TooLarge, "more than 2000 clues"},
+		{"name,flag\n" + strings.Repeat("q,x\n", 2001), fsm.TooLarge, "more than 2000 clues"},
+		{"question,answer\nq,x" + strings.Repeat(",y", 255), fsm.TooLarge, "more than 256 columns"},
 		{"\x89PNG\x00", fsm.Invalid, "format is unknown"},
 		{"title,answer\n\"a,b\nc,d\n", fsm.Invalid, "line 2"},
 		{"title,answer\n", fsm.Invalid, "nothing that can become a clue"},
@@ -347,16 +350,15 @@ func TestRejected(t *testing.T) {
 func TestLimitsAreReported(t *testing.T) {
 	text := "title,answer,prompt,level\n" + strings.Repeat("é", 300) + ",x," +
 		strings.Repeat("é", document.MaxText) + "\n"
-	for i := range rules.MaxClues {
+	for i := range rules.MaxClues - 1 {
 		text += fmt.Sprintf("c%d,x,,y\n", i)
 	}
 	r := mustRead(t, text)
-	if len(r.Notes) != 4 || len(r.Notes[3].Items) != rules.MaxClues-1 {
+	if len(r.Notes) != 3 || len(r.Notes[2].Items) != rules.MaxClues-1 {
 		t.Fatalf("got\n%s", report(r))
 	}
 	for _, want := range []string{
-		"title was shortened", "text was cut off", "c1999: not imported, because a hunt has at most",
-		"c9 and 1989 more: not imported: level",
+		"title was shortened", "text was cut off", "c9 and 1989 more: not imported: level",
 	} {
 		if !strings.Contains(report(r), want) {
 			t.Errorf("no note has %q:\n%s", want, report(r))

@@ -162,7 +162,12 @@ func TestTablesThatAsk(t *testing.T) {
 	for _, tt := range []struct{ table, columns, headerRow, accepted string }{
 		{"Question,Outcome\nWho won?,Ada", "B=answer", "", "Ada"},
 		{"Question,Key\nWho won?,Ada", "B=answer", "", "Ada"},
-		{"Question,Description,Answer\nWho won?,Ada did,Ada", "B=solution", "", "Ada"},
+		{"Question,Description,Answer\nThe winner,Ada did,Ada", "B=solution", "", "Ada"},
+		{"question,optionA,optionB,optionC,correctAnswer\nq,x,y,z,2", "E=right_index", "", "[z]"},
+		{"Question,Answer,Second answer\nWho won?,Ada,Bo", "B=answer,C=answer", "", "Ada Bo"},
+		{"Question,Answer,Decoy 1,Decoy 2\nWho won?,Ada,Bo,Cy", "C=wrong_option,D=wrong_option", "", "[Ada]"},
+		{"Question,Left,Far,Answer\nWho won?,Ada,Bo,B", "B=option,C=option,D=right_option", "", "[Bo]"},
+		{"Question,Left,Far,Answer\nWho won?,Ada,Bo,Bo", "B=option,C=option", "", "[Bo]"},
 		{"Question,Answer 1,Answer 2\nq,x,y", "B=answer,C=answer", "", "x y"},
 		{"Question,Answer 1,Answer 2\nq,x,*y", "A=prompt", "", "[y]"},
 		{"Question,Answer 1,Answer 2,Which\nq,x,y,B", "D=right_option", "", "[y]"},

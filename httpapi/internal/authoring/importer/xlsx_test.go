@@ -151,22 +151,28 @@ func TestEmptyWorkbookNamesNoImportedSheet(t *testing.T) {
 func TestCellValues(t *testing.T) {
 	const shared = `<si><r><t>東</t></r><r><t>京</t></r><rPh><t>トウキョウ</t></rPh></si><si><t>a_x005F_x0041_</t></si>`
 	for cell, want := range map[string]string{
-		`<c t="s"><v>0</v></c>`:                   "東京",
-		`<c t="s"><v>1</v></c>`:                   "a_x0041_",
-		`<c><v>1.1000000000000001</v></c>`:        "1.1",
-		`<c s="1"><v>45413</v></c>`:               "5/1/2024 2024-05-01",
-		`<c s="2"><v>0.07</v></c>`:                "7%",
-		`<c s="3"><v>42</v></c>`:                  "0042",
-		`<c s="4"><v>47.376912</v></c>`:           "47.38 47.376912",
-		`<c t="b"><v>1</v></c>`:                   "[True]",
-		`<c><f>6*7</f><v>42</v></c>`:              "42",
-		`<c t="e"><f>1/0</f><v>#DIV/0!</v></c>`:   "",
-		`<c r="XFD2" t="str"><v>far away</v></c>`: "",
+		`<c t="s"><v>0</v></c>`:                 "東京",
+		`<c t="s"><v>1</v></c>`:                 "a_x0041_",
+		`<c><v>1.1000000000000001</v></c>`:      "1.1",
+		`<c s="1"><v>45413</v></c>`:             "5/1/2024 2024-05-01",
+		`<c s="2"><v>0.07</v></c>`:              "7%",
+		`<c s="3"><v>42</v></c>`:                "0042",
+		`<c s="4"><v>47.376912</v></c>`:         "47.38 47.376912",
+		`<c t="b"><v>1</v></c>`:                 "[True]",
+		`<c><f>6*7</f><v>42</v></c>`:            "42",
+		`<c t="e"><f>1/0</f><v>#DIV/0!</v></c>`: "",
 	} {
 		rows := "<row>" + textCells("Title", "Answer") + "</row><row>" + textCells("a") + cell + "</row>"
 		if r := mustRead(t, string(workbookOf(t, shared, rows))); accepted(r) != want {
 			t.Errorf("%s: got %q, want %q", cell, accepted(r), want)
 		}
+	}
+}
+
+func TestSheetWithTooManyColumns(t *testing.T) {
+	rows := "<row>" + textCells("Title", "Answer") + `</row><row><c r="XFD2" t="str"><v>far away</v></c></row>`
+	if _, err := read(workbookOf(t, "", rows), Options{}); fsm.KindOf(err) != fsm.TooLarge {
+		t.Errorf("got %v, want TooLarge", err)
 	}
 }
 

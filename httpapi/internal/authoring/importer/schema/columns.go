@@ -78,5 +78,5 @@ var RosterMeanings = []Meaning{
 	Ignore, TeamName, MemberOf, GivenName, FamilyName, Division, Categories, StartsAt, TimeLimit, ID,
 }
 
-// MaxColumns limits the columns of a table. What is to their right is left out, with a note.
+// MaxColumns limits the columns of a table. Exceeding it is TooLarge.
 const MaxColumns = 256

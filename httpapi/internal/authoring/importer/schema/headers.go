@@ -85,6 +85,11 @@ func ParseHeader(name string) Header {
 		}
 	}
 
+	if h.Meaning == "" {
+		nameWords, _, _ = SplitName(wordStart.ReplaceAllString(decode.Truncate(name, MaxHeader), "$1 $2"))
+		h.Meaning = meaningOfWords(nameWords)
+	}
+
 	switch remarked := HeaderMeanings[strings.Join(decode.Words(remark), "")]; {
 	case IsBare(name):
 		h.Meaning = SomeAnswer
@@ -96,6 +101,53 @@ func ParseHeader(name string) Header {
 		h = Header{Meaning: CorrectAnswer}
 	}
 	return h
+}
+
+// wordStart matches where a word begins in "correctOptionIndex".
+var wordStart = regexp.MustCompile(`(\p{Ll})(\p{Lu})`)
+
+// meaningOfWords returns the meaning of a name that is composed of known words in any order, such as "Text of the right
+// answer". One unknown word may change everything, as in "Your answer", so the meaning is then empty.
+func meaningOfWords(words []string) Meaning {
+	var parts []Meaning
+	for _, word := range words {
+		if !slices.Contains(fillerWords, word) {
+			parts = append(parts, HeaderMeanings[word])
+		}
+	}
+	if len(parts) == 0 || slices.Contains(parts, "") {
+		return ""
+	}
+
+	// consists reports whether the name has a word of one meaning, and otherwise only words of some others.
+	consists := func(main Meaning, others ...Meaning) bool {
+		isForeign := func(m Meaning) bool { return m != main && !slices.Contains(others, m) }
+		return slices.Contains(parts, main) && !slices.ContainsFunc(parts, isForeign)
+	}
+	switch {
+	case consists(CorrectMark, Option):
+		return CorrectMark
+	case consists(CorrectMark, SomeAnswer, SomeSolution, Option):
+		return CorrectAnswer
+	case consists(CorrectMark, SomeAnswer, Option, Unused): // its number
+		return RightOption
+	case consists(Option, SomeAnswer):
+		return Option
+	case consists(WrongOption, SomeAnswer, Option):
+		return WrongOption
+	case consists(Solution, SomeAnswer, Prompt):
+		return Solution
+	case consists(HintCost, Hint):
+		return HintCost
+	}
+
+	// "Question image" is an image, and "Category name" a category.
+	for _, m := range parts {
+		if m != ID && (consists(m, Prompt) && m != Prompt || consists(m) || m == Round && consists(m, Title)) {
+			return m
+		}
+	}
+	return ""
 }
 
 // IsBare reports whether a name is only a letter or a number, such as "B". It may name an option, or be data.

@@ -118,7 +118,7 @@ func (b *Builder) NewClue(n *decode.Node, key, title string, fallback decode.Ite
 	return c
 }
 
-// Add appends a clue to the hunt, if there is room.
+// Add appends a clue to the hunt. One clue too many is enough for Finish to fail.
 func (b *Builder) Add(c *Clue) {
 	// A format with a field for each answer needs no reader for them, so they are still as they are written.
 	if c.source.answers == nil {
@@ -129,9 +129,7 @@ func (b *Builder) Add(c *Clue) {
 		}
 	}
 
-	if len(b.Clues) == rules.MaxClues {
-		c.Note("not imported, because a hunt has at most %d clues", rules.MaxClues)
-	} else {
+	if len(b.Clues) <= rules.MaxClues {
 		b.Clues = append(b.Clues, c)
 	}
 }
@@ -191,6 +189,9 @@ func (b *Builder) Finish(format string, err error) (*Result, error) {
 	}
 	if err := b.Ctx.Err(); err != nil {
 		return nil, err
+	}
+	if len(b.Clues) > rules.MaxClues {
+		return nil, fsm.Errorf(fsm.TooLarge, "the source has more than %d clues; split it", rules.MaxClues)
 	}
 	if err := b.Options.check(); err != nil {
 		return nil, err

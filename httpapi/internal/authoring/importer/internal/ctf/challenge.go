@@ -35,13 +35,13 @@ func challenge(b *build.Builder, c *build.Clue, n, dynamic *decode.Node) {
 	}
 
 	state := strings.ToLower(n.Str("state"))
-	c.Origin.Hidden = state != "" && state != "visible"
+	c.Origin.Hidden = c.Origin.Hidden || (state != "" && state != "visible")
+	state = cmp.Or(state, "hidden")
 	if c.Origin.Hidden && b.Options.ForMerge {
 		c.Note("is %s in the source, so it is imported only if the hunt has it already", decode.Truncate(state, 20))
 	} else if c.Origin.Hidden {
-		b.Doc.State = "draft"
-		c.Note("is %s in the source, but teams will see it; the hunt is a draft so that you can remove it first",
-			decode.Truncate(state, 20))
+		c.Review = document.ReviewHidden
+		c.Note("%s", document.ExplainReview(c.Review))
 	}
 
 	if at := parseTime(c, "scheduled_at", n.Str("scheduled_at")); at != 0 {

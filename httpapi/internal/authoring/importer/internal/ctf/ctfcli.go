@@ -76,7 +76,9 @@ func addWholeChallenge(b *build.Builder, c *build.Clue, n, dynamic *decode.Node)
 		}
 	}
 	c.Requires = prerequisites(n.Get("requirements"))
-	solutionFile(b, c, cmp.Or(n.Str("solution"), n.Str("solution", "path")))
+	if n.Str("solution", "state") != "hidden" {
+		solutionFile(b, c, cmp.Or(n.Str("solution"), n.Str("solution", "path")))
+	}
 
 	addChallenge(b, c)
 	b.Notes.Unread(n, decode.WholeSource)

@@ -166,7 +166,9 @@ func (b ctfdReader) ctfdChallenges(tables map[string][]*decode.Node) {
 			b.AddDownload(c, row.Str("location"))
 		}
 		for _, row := range solutions(c, c.Key) {
-			row.Ignore("state")
+			if row.Str("state") == "hidden" { // its content is reported as left out
+				continue
+			}
 			c.Solution = build.Paragraphs(c.Solution, b.LinkFiles(c.Item, c.ID, b.uploadLinks(row.Raw("content"))))
 		}
 

@@ -174,10 +174,10 @@ func (b *Budget) DecodeJSON(text string) (*Node, error) {
 	return top.Children[0], nil
 }
 
-// DecodeCommaList returns a list of the texts between commas; see Split. The error is TooLarge.
-func (b *Budget) DecodeCommaList(text string) (*Node, error) {
+// DecodeList returns a list of the texts between separators; see Split. The error is TooLarge.
+func (b *Budget) DecodeList(text, separator string) (*Node, error) {
 	list := &Node{List: true}
-	for part := range Split(text, ",") {
+	for part := range Split(text, separator) {
 		n, err := b.add(list, "", 0)
 		if err != nil {
 			return nil, err

@@ -2,7 +2,6 @@ package geodata
 
 import (
 	"cmp"
-	"encoding/json"
 	"regexp"
 	"strings"
 
@@ -84,22 +83,6 @@ func addFeature(b *build.Builder, n *decode.Node, folders map[string]string, fal
 	if p.RadiusM != 0 && properties.Peek("radius_units").Str() == "km" { // a Circle of Tile38
 		p.RadiusM *= 1000
 	}
-
-	// Properties without a known meaning are kept as the clue's meta.
-	meta := map[string]any{}
-	for _, f := range properties.Children {
-		if !f.Read && !f.Empty() && meta[f.Name] == nil {
-			f.Ignored = true
-			meta[f.Name] = f.JSON()
-			c.Note("the property %s is kept in meta, which teams can read; remove it if it is secret",
-				decode.Quote(f.Name))
-		}
-	}
-	if len(meta) > 0 {
-		data, _ := json.Marshal(meta) // its values came from JSON
-		c.Meta = string(data)
-	}
-
 	b.AddPlace(c, p)
 }
 

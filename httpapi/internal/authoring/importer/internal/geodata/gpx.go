@@ -116,7 +116,7 @@ func (b gpxReader) waypoint(n *decode.Node, round string, fallback decode.ItemNa
 		c.Prompt = build.Paragraphs(b.Markdown(c.Item, n.Str("desc")), b.Markdown(c.Item, n.Str("cmt")))
 	}
 	if strings.HasPrefix(n.Peek("type").Str(), "Waypoint|") {
-		c.Note("is an additional waypoint of a geocache, and its position is shown to teams; check that it should be")
+		c.Lost("is an additional waypoint of a geocache, and its position is shown to teams; check that it should be")
 	}
 	for _, link := range n.All("link", "url") {
 		if target := cmp.Or(link.Str("href"), link.Str()); target != "" {

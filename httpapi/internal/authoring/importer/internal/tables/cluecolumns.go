@@ -1,7 +1,9 @@
 package tables
 
 import (
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"cairn/httpapi/internal/authoring/importer/internal/build"
@@ -17,10 +19,13 @@ import (
 
 // ClueVocabulary is what the columns of a table of clues can mean.
 var ClueVocabulary = Vocabulary{Parse: schema.ParseHeader, Detect: func(d *Layout) {
+	d.readWithoutHeader()
 	d.checkNames()
 	d.settleClue()
+	d.settleKeys()
 	d.settleOptions()
 	d.settleNames()
+	d.leaveOutExtras()
 }}
 
 // detectColumns returns the layout of the properties of a feature. One value shows too little, so only names count.
@@ -40,7 +45,7 @@ func (d *Layout) checkNames() {
 
 	// "Location" may have the names of places on a map, or hiding places such as "under the bed".
 	isPosition := func(cell string) bool { return decode.HasDigit(cell) || build.Link.MatchString(cell) }
-	d.Doubt(d.Where(d.With(schema.Position), func(c Content) bool { return c.Share(isPosition) < 0.5 }))
+	d.Set(d.Where(d.With(schema.Position), func(c Content) bool { return c.Share(isPosition) < 0.5 }), Unknown)
 
 	// "Difficulty" has points in the style of Jeopardy, and otherwise 1 to 3 or words.
 	if !d.Has(schema.Points) {
@@ -49,15 +54,28 @@ func (d *Layout) checkNames() {
 	}
 	d.Set(d.With(schema.SomeLevel), schema.Ignore)
 
-	// "Key" identifies a row, but after a question it may be the answer.
+	// "Key" identifies a row, but it may be the answer, and beside options it is.
 	for _, i := range d.With(schema.ID) {
-		if d.Has(schema.Prompt) && i > d.With(schema.Prompt)[0] && strings.EqualFold(d.Columns[i].Header, "key") {
+		switch options, _ := d.namedOptions(); {
+		case !strings.EqualFold(d.Columns[i].Header, "key") || !d.Has(schema.Prompt):
+		case len(options) > 1 && len(slices.Concat(d.namedKeys()...)) == 0:
+			d.Set([]int{i}, schema.CorrectAnswer)
+		case i > d.With(schema.Prompt)[0]:
 			d.Doubt([]int{i})
 		}
 	}
 
 	// Beside "Question", "Description" may explain the answer, and so give it away.
+	if asking := d.Where(d.With(schema.Prompt), asks); len(asking) == 1 && !slices.Contains(d.Chosen, true) {
+		d.Set(d.With(schema.Prompt), schema.Ignore)
+		d.Set(asking, schema.Prompt)
+	}
 	d.KeepOne(schema.Prompt)
+
+	if asking := d.Where(d.With(Unknown), asks); d.HasHeader && len(asking) == 1 &&
+		!d.Has(schema.Prompt, schema.SomeClue) {
+		d.Set(asking, schema.Prompt)
+	}
 
 	// Riddles are often headed "Hint", as in "Hinweis" and "Pista".
 	if !d.Has(schema.Prompt, schema.SomeClue, schema.Title, schema.ID) {
@@ -72,9 +90,48 @@ func (d *Layout) checkNames() {
 		}
 	}
 
-	// Blooket's template marks the questions without options in a column that has no name.
-	if d.Has(schema.TimeLimit) {
-		d.Set(d.Where(d.With(Unknown), Mostly(func(cell string) bool { return cell == "typing" })), schema.Kind)
+	// "Type" may be a topic. Blooket's template marks the questions without options in a column that has no name.
+	for _, i := range d.Where(d.With(Unknown), Mostly(isQuestionType)) {
+		if name := strings.ToLower(d.Names[i]); strings.Contains(name, "typ") || d.Has(schema.TimeLimit) {
+			d.Set([]int{i}, schema.Kind)
+		}
+	}
+}
+
+func isQuestionType(cell string) bool {
+	_, known := build.ParseQuestionType(cell)
+	return known
+}
+
+// settleKeys reduces the columns that may say which option is right to one, where the rows allow that.
+func (d *Layout) settleKeys() {
+	// In Moodle's table, "Answer 1" has the letter of one of the options "A" to "D".
+	named := slices.DeleteFunc(d.With(schema.SomeAnswer), func(i int) bool { return schema.IsBare(d.Names[i]) })
+	bare := slices.DeleteFunc(d.With(schema.SomeAnswer), func(i int) bool { return slices.Contains(named, i) })
+	if len(bare) > 1 {
+		d.Set(d.Where(named, Content.isEmpty), schema.Ignore)
+		d.Set(d.Where(named, Mostly(schema.IsBare)), schema.CorrectAnswer)
+	}
+
+	// One column may have the letter of the right option, and another its text.
+	options, _ := d.namedOptions()
+	keys := slices.Concat(d.namedKeys()...)
+	keys = slices.DeleteFunc(keys, func(i int) bool { return slices.Contains(options, i) })
+	if len(options) < 2 || len(keys) != 2 {
+		return
+	}
+	options = d.byLabel(options)
+	for n, text := range keys {
+		differs := func(r Row) bool {
+			texts := build.SplitOptions(r.Pick(options))
+			right := build.OptionsWithText(r.Cell(text), texts)
+			return right == nil || !slices.Equal(right, build.OptionsAt(r.Cell(keys[1-n]), texts, false))
+		}
+		if !slices.ContainsFunc(d.Rows, differs) {
+			d.Set([]int{text}, schema.Ignore)
+			d.Set([]int{keys[1-n]}, schema.RightOption)
+			return
+		}
 	}
 }
 
@@ -260,18 +317,40 @@ func (d *Layout) readAsQuiz(options []int, key int) {
 	case v.byPosition > v.byText:
 		c.Meaning = schema.RightOption
 	case c.Meaning == schema.RightOption:
+	case v.byPosition == 0 && d.areDistractors(options, key):
+		d.Set(options, schema.WrongOption)
+		d.Set([]int{key}, schema.Answer)
 	case v.byPosition == 0 && v.rows > 0, v.conflicts > 0 && !isTemplate:
 		d.Guess([]int{key}, schema.Answer)
 	default:
 		d.Set([]int{key}, schema.RightOption)
 	}
 
-	// Programs count from 0. An "index" may do so even if no first option is right.
+	// Programs count from 0. An "index" may do so even if no first option is right, unless a last option is.
+	namesLast := func(r Row) bool { return r.Cell(key) == strconv.Itoa(len(build.SplitOptions(r.Pick(options)))) }
+	mayBeIndex := indexName.MatchString(c.Header) && d.Content(key).most(decode.IsNumber) &&
+		!slices.ContainsFunc(d.Rows, namesLast)
 	if c.Meaning == schema.RightOption && countsFromZero(d.Rows, options, key) {
 		c.Meaning = schema.RightIndex
-	} else if c.Meaning == schema.RightOption && strings.Contains(strings.ToLower(c.Header), "index") {
+	} else if c.Meaning == schema.RightOption && mayBeIndex {
 		d.Guess([]int{key}, schema.RightOption)
 	}
+}
+
+// indexName matches a name that speaks of an index, or is that of a variable, such as correctAnswer.
+var indexName = regexp.MustCompile(`(?i:index|idx|indice)|\(0|^[a-z]+[A-Z]`)
+
+// areDistractors reports whether the options are only the wrong ones: no answer resembles an option or a position.
+func (d *Layout) areDistractors(options []int, key int) bool {
+	resembles := func(r Row) bool {
+		answer := strings.Join(decode.Words(r.Cell(key)), "")
+		return schema.IsBare(r.Cell(key)) || slices.ContainsFunc(r.Pick(options), func(option string) bool {
+			own := strings.Join(decode.Words(option), "")
+			return own != "" && (strings.Contains(own, answer) || strings.Contains(answer, own))
+		})
+	}
+	alike := len(d.Sample) - len(slices.DeleteFunc(slices.Clone(d.Sample), resembles))
+	return len(d.Sample) >= minEvidence && 5*alike < len(d.Sample)
 }
 
 // readAsList decides which columns are answers in a table without a key.
@@ -284,7 +363,7 @@ func (d *Layout) readAsList() {
 		}
 	}
 
-	if d.Has(schema.WrongOption) {
+	if d.Has(schema.WrongOption) || !d.Has(schema.SomeAnswer, schema.CorrectAnswer, schema.Answer, schema.Option) {
 		d.Set(d.With(schema.CorrectMark), schema.CorrectAnswer)
 	}
 

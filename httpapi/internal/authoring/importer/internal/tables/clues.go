@@ -1,7 +1,6 @@
 package tables
 
 import (
-	"io/fs"
 	"math"
 	"regexp"
 	"slices"
@@ -16,29 +15,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// ConvertCSV converts a table with one clue per row.
-func ConvertCSV(b *build.Builder, text string) error {
-	t, err := ReadCSV(b.Reader, text, ClueVocabulary)
-	if err != nil {
-		return err
-	}
-	return convertTable(b, t)
-}
-
-// ConvertWorkbook converts a workbook with one clue per row.
-func ConvertWorkbook(b *build.Builder, parts fs.FS) error {
-	t, err := ReadWorkbook(b.Reader, parts, ClueVocabulary, b.Options.Choices.Sheet)
-	if err != nil {
-		return err
-	}
-	if pictures, _ := fs.Glob(parts, "xl/media/*"); len(pictures) > 0 {
-		b.Notes.Add(decode.WholeSource, "the pictures in the spreadsheet were not imported; add them in the editor")
-	}
-	return convertTable(b, t)
-}
-
-// convertTable adds a clue for each row.
-func convertTable(b *build.Builder, t *Table) error {
+// Convert adds a clue for each row.
+func Convert(b *build.Builder, t *Table) error {
 	if t.declaresHTML || t.hasHTML() {
 		t.removeHTML()
 	}
@@ -139,12 +117,25 @@ func addRows(b *build.Builder, d *Layout) error {
 		if hasJSON || r.mayBeHTML || schema.Asks(&d.Preview) { // a program may use the provisional result
 			review = document.ReviewUnclear
 		}
+		if d.KeepsBack(r) {
+			review = document.ReviewHidden
+		}
 		b.AddRow(n, fields, r.Item, rest.ImportRow{Line: r.Line, Review: review})
 		if err := b.Ctx.Err(); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// KeepsBack reports whether a cell says that a row is hidden from teams.
+func (d *Layout) KeepsBack(r Row) bool {
+	for i, c := range d.Columns {
+		if c.Meaning == schema.Ignore && !d.Chosen[i] && r.Cell(i) != "" && schema.KeepsBack(c.Header, r.Cell(i)) {
+			return true
+		}
+	}
+	return false
 }
 
 // StartsWithJSON matches a cell in which a program has written objects, as CTFd does for flags and hints.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"cairn/fsm"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
 	"cairn/httpapi/rest"
@@ -11,8 +12,8 @@ import (
 
 // This file finds the header of a table and the meanings of its columns, whether its rows are clues or teams.
 //
-// A column gets a meaning from its name or from the organizer, and never from its content. The content can only put a
-// name in doubt: "Location" may hold coordinates or hiding places. The organizer is then asked.
+// A column gets a meaning from its name or from the organizer. The content can put a name in doubt: "Location" may hold
+// coordinates or hiding places. The organizer is then asked.
 
 // Vocabulary is what the columns of one kind of table can mean.
 type Vocabulary struct {
@@ -72,10 +73,26 @@ func (t *Table) findHeader(v Vocabulary) (index, known int) {
 	return index, known
 }
 
+// HeaderNames returns the cells of the row that FindLayout would take for the header, or nil.
+func (t *Table) HeaderNames(v Vocabulary, choices schema.Choices) []string {
+	if index, _ := t.chosenHeader(v, choices); index >= 0 {
+		return t.Rows[index].Cells
+	}
+	return nil
+}
+
+// chosenHeader is findHeader, unless the organizer has chosen a row.
+func (t *Table) chosenHeader(v Vocabulary, choices schema.Choices) (index, known int) {
+	if choices.HeaderRow != 0 {
+		return slices.IndexFunc(t.Rows, func(r Row) bool { return r.Line == choices.HeaderRow }), 0
+	}
+	return t.findHeader(v)
+}
+
 // FindLayout finds the header of a table and the meanings of its columns, and what the organizer must be asked.
 func FindLayout(b *decode.Reader, t *Table, v Vocabulary, choices schema.Choices) (*Layout, error) {
 	if t.cropped {
-		b.Notes.Add(decode.WholeSource, "only the first %d columns were imported", schema.MaxColumns)
+		return nil, fsm.Errorf(fsm.TooLarge, "the table has more than %d columns; delete some", schema.MaxColumns)
 	}
 	for letter := range choices.Columns {
 		if schema.ColumnIndex(letter) >= t.width {
@@ -83,12 +100,9 @@ func FindLayout(b *decode.Reader, t *Table, v Vocabulary, choices schema.Choices
 		}
 	}
 
-	index, known := t.findHeader(v)
-	if choices.HeaderRow != 0 {
-		index = slices.IndexFunc(t.Rows, func(r Row) bool { return r.Line == choices.HeaderRow })
-		if index < 0 && choices.HeaderRow != schema.NoHeader {
-			return nil, decode.Invalid("row %d is empty, so it cannot be the header", choices.HeaderRow)
-		}
+	index, known := t.chosenHeader(v, choices)
+	if index < 0 && choices.HeaderRow > 0 {
+		return nil, decode.Invalid("row %d is empty, so it cannot be the header", choices.HeaderRow)
 	}
 	names, rows := cutHeader(b, t, v, index)
 	rows = slices.DeleteFunc(slices.Clone(rows), func(r Row) bool { return slices.Contains(choices.Skip, r.Line) })
@@ -107,7 +121,7 @@ func FindLayout(b *decode.Reader, t *Table, v Vocabulary, choices schema.Choices
 	// One known word among many may be an option, such as "No" or "Time".
 	width := len(d.FilledColumns)
 	isUnknown := (known == 0 && width > 1) || (known == 1 && width > 2)
-	if choices.HeaderRow == 0 && isUnknown {
+	if choices.HeaderRow == 0 && isUnknown && !d.isPlain {
 		d.AddQuestion(schema.AskHeaderRow)
 	}
 	return d, nil
@@ -230,6 +244,7 @@ type Layout struct {
 	Chosen  []bool // by the organizer, so that the meaning is final
 
 	HasHeader bool
+	isPlain   bool  // it needs no header; see readWithoutHeader
 	Rows      []Row // below the header
 	Sample    []Row // of rows
 
