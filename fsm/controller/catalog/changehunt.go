@@ -3,20 +3,24 @@ package catalog
 import (
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/command"
+	"cairn/fsm/feature"
 )
 
 // ChangeHunt applies several commands on one hunt in one log entry: all of them, or none if one is rejected. For
 // example, a hunt is closed and its leaderboard frozen, so that no team sees the results in between. Each part may be
 // nil, and increments the version as it would alone. The result has the hunt after the last part.
 type ChangeHunt struct {
-	Put    *PutHunt      `cbor:"1,keyasint,omitempty" level:"7"`
-	Freeze *SetFreeze    `cbor:"2,keyasint,omitempty" level:"7"`
-	Pauses *EditPauses   `cbor:"3,keyasint,omitempty" level:"7"`
-	State  *SetHuntState `cbor:"4,keyasint,omitempty" level:"7"`
+	Put    *PutHunt      `cbor:"1,keyasint,omitempty"`
+	Freeze *SetFreeze    `cbor:"2,keyasint,omitempty"`
+	Pauses *EditPauses   `cbor:"3,keyasint,omitempty"`
+	State  *SetHuntState `cbor:"4,keyasint,omitempty"`
 }
 
 // Kind implements Command.
 func (*ChangeHunt) Kind() command.Kind { return command.Kind{Number: 168} }
+
+// FeatureLevel implements feature.Leveled.
+func (*ChangeHunt) FeatureLevel() feature.Level { return 7 }
 
 // Parts returns the parts that are not nil, in the order in which they are applied. The state comes last, because it
 // decides what players see.
