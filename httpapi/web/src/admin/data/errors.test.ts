@@ -30,3 +30,9 @@ test('in another language, an untranslated detail is below a sentence for its co
   const lines = inGerman.errorMessage({ code: 'too_large', detail: 'the command is 9 bytes' }).split('\n');
   expect(lines).toEqual([expect.stringContaining('limit of the server'), 'The command is 9 bytes.']);
 });
+
+test('a route that an older node lacks means that the upgrade is not finished', () => {
+  const message = errorMessage({ code: 'not_found', detail: 'no route matches this path; see /docs' });
+
+  expect(message).toBe(errorMessage({ code: 'conflict', reason: 'upgrade_pending' }));
+});

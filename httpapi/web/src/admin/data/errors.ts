@@ -10,15 +10,18 @@ export class UserError extends Error {}
 
 /** The paths and texts with which a node of an earlier version rejects the fields that this console has added. */
 const UNKNOWN_TO_OLD_NODE =
-  /^(: unknown field "(defaults|spelling)"|photos: unknown field "size"|(mark(\.match_case)?|replaces): is not a field)/;
+  /^(: unknown field "(defaults|spelling)"|photos: unknown field "size"|(mark(\.match_case)?|replaces|open_registration): is not a field)/;
+
+/** Such a node lacks the routes that this console has added, too. */
+const NO_ROUTE = 'no route matches this path';
 
 /** Reports whether an error in a request or a hunt's document only means that a node has not been upgraded yet. */
 export const isUnknownToOldNode = ({ path = '', detail }: { path?: string; detail: string }): boolean =>
   UNKNOWN_TO_OLD_NODE.test(`${path}: ${detail}`);
 
 /** Reports whether a feature was rejected because an upgrade is not finalized, or has not reached the node yet. */
-export const awaitsUpgrade = ({ reason, errors = [] }: Partial<Problem>): boolean =>
-  reason === 'upgrade_pending' || errors.some(isUnknownToOldNode);
+export const awaitsUpgrade = ({ reason, detail = '', errors = [] }: Partial<Problem>): boolean =>
+  reason === 'upgrade_pending' || detail.startsWith(NO_ROUTE) || errors.some(isUnknownToOldNode);
 
 /** A time as the server writes it. */
 const SERVER_TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z/g;

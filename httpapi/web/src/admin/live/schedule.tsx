@@ -139,7 +139,7 @@ function useOpening(chosen?: number, defaultZone?: string) {
       <ReviewNotice hunt={hunt} />
       <ShiftStarts shift={shift} />
       {hasOtherTimes && (preview.data || preview.error) && (
-        <fieldset disabled={shift.locked}>
+        <fieldset className="plain" disabled={shift.locked}>
           <Checkbox
             label={live.schedule.moveTimes({
               duration: format.duration(nextMultiple(Math.abs(by), MINUTE)),
@@ -215,7 +215,7 @@ export function ScheduleDialog({ onClose }: Props) {
       onSubmit={schedule}
       onClose={onClose}
     >
-      <fieldset disabled={locked}>
+      <fieldset className="plain" disabled={locked}>
         <TimeInput label={t.start} hint={t.help} required initial={start} onChange={setChosen} />
       </fieldset>
       <SheetsReminder />

@@ -64,7 +64,7 @@ export function ShiftStarts({ shift }: { shift: Shift }) {
   if (!starts) return <Unread />;
   if (by === 0) return null;
   return (
-    <fieldset disabled={shift.locked}>
+    <fieldset className="plain" disabled={shift.locked}>
       <Checkbox
         label={t.offer({ n: starts.teams, duration: format.duration(by), later: by > 0 })}
         hint={effect(shift)}
@@ -111,7 +111,7 @@ export function ShiftDialog({ onClose }: { onClose: () => void }) {
     <FormDialog title={t.title} action={t.action} disabled={by === 0} onSubmit={submit} onClose={onClose}>
       {starts ? <p>{starts.teams > 0 ? t.help({ n: starts.teams }) : t.none}</p> : <Unread />}
       {!!starts?.teams && (
-        <fieldset className="stack" disabled={shift.locked}>
+        <fieldset className="plain stack" disabled={shift.locked}>
           <Segmented
             label={text.adjust.direction}
             options={[
