@@ -43,7 +43,9 @@ var unaudited = map[string]string{
 }
 
 // auditedReads are the GET operations that download a file with players' data; see TestDownloadsAreAudited.
-var auditedReads = []string{"exportHunt", "exportPhotos", "getResults", "downloadAlbum", "printCards", "getCTFtimeFeed"}
+var auditedReads = []string{
+	"exportHunt", "exportPhotos", "getResults", "exportPrizeWinners", "downloadAlbum", "printCards", "getCTFtimeFeed",
+}
 
 // auditScript continues exampleScript with the operations that have no effect there, or no example.
 const auditScript = `-POST /cluster/recover {"accept_loss": true}

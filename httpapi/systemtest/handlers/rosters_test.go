@@ -57,10 +57,14 @@ func TestRosterIsRejected(t *testing.T) {
 		{"header_row=maybe", "Owls", 400},
 		{"time_zone=Local", "Owls", 400},
 		{"hunt=nowhere", "Owls", 404},
-		{"", strings.Repeat("a\n", 50_001), 413},
 	} {
 		if r := s.do(t, "POST", "/v1/team-imports?"+tt.query, apitest.Organizer, tt.list); r.status != tt.status {
 			t.Errorf("%s: got %d %.200s, want %d", tt.query, r.status, r.body, tt.status)
 		}
+	}
+
+	r := s.do(t, "POST", "/v1/team-imports", apitest.Organizer, strings.Repeat("a\n", 50_001))
+	if r.status != 413 || !strings.Contains(r.body, "more than 50000 teams") {
+		t.Errorf("a long list: got %d %.200s", r.status, r.body)
 	}
 }
