@@ -179,7 +179,7 @@ func (c *call) language() string {
 	if c.R.URL.RawQuery == "" {
 		return header
 	}
-	return cmp.Or(c.R.URL.Query().Get("lang"), header)
+	return cmp.Or(c.R.URL.Query().Get(rest.LanguageParam), header)
 }
 
 // vary adds to the Vary header. It keeps it on one line, because some caches read only one.

@@ -116,7 +116,7 @@ func (j cookieJar) selected(hunt string) (names []string) {
 		return []string{teamCookiePrefix + hunt}
 	}
 
-	if j.get(staffCookie) == "" && j.call.R.URL.Query().Get("session") != "staff" {
+	if j.get(staffCookie) == "" && j.call.R.URL.Query().Get(rest.SessionParam) != "staff" {
 		for _, cookie := range j.call.R.Cookies() {
 			name := strings.TrimPrefix(cookie.Name, j.securePrefix())
 			ours := strings.HasPrefix(name, teamCookiePrefix) || strings.HasPrefix(name, displayCookiePrefix)
@@ -141,13 +141,13 @@ func (j cookieJar) secrets() (secrets []string) {
 	q := c.R.URL.Query()
 	var names []string
 	switch hunt := c.Param("hunt"); {
-	case q.Get("session") == "staff" || c.Route.Access == permission.Register:
+	case q.Get(rest.SessionParam) == "staff" || c.Route.Access == permission.Register:
 		names = []string{staffCookie}
 	case c.Route.Access == permission.Token:
 		names = j.selected(q.Get("hunt"))
 	case hunt == "":
 		names = []string{teamCookiePrefix + q.Get("hunt"), staffCookie}
-	case c.Route.BigScreen && q.Get("session") == "screen":
+	case c.Route.BigScreen && q.Get(rest.SessionParam) == "screen":
 		// An organizer who has tried the hunt is also a team of it, and a team gets no slideshow.
 		names = []string{displayCookiePrefix + hunt, staffCookie, teamCookiePrefix + hunt}
 	case c.Route.BigScreen:
@@ -167,10 +167,7 @@ func (j cookieJar) secrets() (secrets []string) {
 // A browser sends a cookie to every port of its host, and with every link that its user opens. A page
 // therefore binds its session to a random key in its storage, which no other origin can read, and sends
 // the key in a header. Its download links, which cannot have a header, carry a digest of the key.
-const (
-	linkProofParam = "proof"
-	minSessionKey  = 22 // characters, enough for 128 bits
-)
+const minSessionKey = 22 // characters, enough for 128 bits
 
 var errNoSessionKey = fsm.Errorf(fsm.Forbidden,
 	"a cookie alone cannot create credentials; send a bearer token, or sign in with a "+rest.SessionKeyHeader)
@@ -184,7 +181,7 @@ func (c *call) keyHash() [32]byte {
 	return sha256.Sum256([]byte(key))
 }
 
-// linkProof returns the value of linkProofParam for the request's session key, or "" if it has none.
+// linkProof returns the value of rest.ProofParam for the request's session key, or "" if it has none.
 func (c *call) linkProof() string {
 	if c.keyHash() == [32]byte{} {
 		return ""
@@ -209,7 +206,7 @@ func (c *call) checkSessionKey() error {
 		return nil
 	}
 	if proof == "" && c.IsRead() {
-		proof = c.R.URL.Query().Get(linkProofParam)
+		proof = c.R.URL.Query().Get(rest.ProofParam)
 	}
 	if subtle.ConstantTimeCompare([]byte(proof), []byte(proofOf(c.Principal.KeyHash))) != 1 {
 		return errSessionEnded

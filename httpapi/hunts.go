@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
+	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
 
@@ -144,9 +145,13 @@ func listHunts(c *call, p rest.HuntsParams, _ rest.None) (*rest.Hunts, error) {
 	if p.Owner != "" {
 		l.route += "?owner=" + p.Owner
 	}
-	if p.Order == "newest" {
+	switch p.Order {
+	case "", "id":
+	case "newest":
 		sel.Order = compiled.NewestFirst
 		l.route += "?order=newest"
+	default:
+		return nil, problem.Invalid("order", "must be id or newest")
 	}
 
 	// The position is an id or an incarnation, depending on the order.

@@ -16,17 +16,10 @@ import (
 )
 
 var rejudgeRoutes = []route{
-	bind(rest.RejudgeHunt, rejudgeHunt).after(rejectDryRunInURL),
+	bind(rest.RejudgeHunt, rejudgeHunt),
 	bind(rest.ListHuntSubmissions, listHuntSubmissions),
 	bind(rest.ListWrongAnswers, listWrongAnswers),
 	bind(rest.ListSharedAnswers, listSharedAnswers),
-}
-
-func rejectDryRunInURL(c *call) error {
-	if c.R.URL.Query().Has("dry_run") { // ignoring the parameter would turn a preview into a change
-		return problem.Invalid("dry_run", "belongs in the body, not in the URL")
-	}
-	return nil
 }
 
 func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, error) {
@@ -119,13 +112,9 @@ func listHuntSubmissions(c *call, p rest.HuntSubmissionsParams, _ rest.None) (*r
 	}
 
 	out := rest.HuntSubmissions{Submissions: show.List(page.Rows, func(row *view.FeedRow) rest.HuntSubmission {
-		return rest.HuntSubmission{
-			Submission: c.restSubmission(&row.Submission),
-			Team:       row.Position.Team,
-			TeamName:   row.TeamName,
-			Accepted:   row.Accepted,
-			Revoked:    row.Revoked,
-		}
+		guess := c.restSubmission(&row.Submission)
+		guess.Accepted, guess.Revoked = row.Accepted, row.Revoked
+		return rest.HuntSubmission{Submission: guess, Team: row.Position.Team, TeamName: row.TeamName}
 	})}
 	if page.Next != nil {
 		out.NextPageToken = l.token(wire.Marshal(page.Next))

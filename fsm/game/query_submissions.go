@@ -72,7 +72,7 @@ func (h *hunt) verdictChange(t *state.Team, e *submitted, seq uint32) (accepted,
 	case view.VerdictCorrect, view.VerdictPartial:
 		p := h.EffectiveProgress(t, e.clue)
 		lostSolve := e.verdict == view.VerdictCorrect && !p.Solved
-		return false, lostSolve || !p.HasAccepted(seq)
+		return false, lostSolve || !p.HasAccepted(seq) || h.Scoring.IsRevoked(e.clue)
 	case view.VerdictPending: // the inbox has the judge's decision
 		return false, false
 	default:
@@ -106,9 +106,12 @@ func (r Reader) ListSubmissions(q view.ListSubmissions) ([]view.Submission, erro
 		}
 		if q.Below == 0 || number < q.Below {
 			stored := t.Journal.At(i)
-			s := h.submission(string(stored.Key), mustDecode(stored))
+			rec := mustDecode(stored)
+			s := h.submission(string(stored.Key), rec)
 			if q.AsTeam && h.WithholdsVerdicts(t, r.now()) {
 				s = s.WithoutVerdict()
+			} else {
+				s.Accepted, s.Revoked = h.verdictChange(t, find[*submitted](rec), uint32(i+1))
 			}
 			out = append(out, s)
 			size += len(s.Answer) + len(s.Player) + len(s.Reply)

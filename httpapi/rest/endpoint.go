@@ -113,6 +113,13 @@ const ConfirmParam = "confirm"
 // guesses are judged again, in both directions.
 const RevokeParam = "revoke"
 
+// Names of the query parameters that every operation accepts.
+const (
+	LanguageParam = "lang"    // overrides Accept-Language, if the operation is Localized
+	SessionParam  = "session" // selects one of a browser's cookies
+	ProofParam    = "proof"   // proves the key of a browser's session in a link
+)
+
 // StaffCookie is the name of the cookie that holds the session of staff.
 const StaffCookie = "cairn_staff"
 

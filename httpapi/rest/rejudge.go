@@ -142,11 +142,6 @@ type HuntSubmission struct {
 	Submission
 	Team     fsm.TeamID `json:"team"`      // The team's id.
 	TeamName string     `json:"team_name"` // The team's current name.
-
-	// Accepted means that the guess counts for its clue now, although its verdict says otherwise, as after a rejudge.
-	Accepted bool `json:"accepted,omitempty"`
-	// Revoked means that the solve or the part that the guess earned was taken away, or has moved to another guess.
-	Revoked bool `json:"revoked,omitempty"`
 }
 
 // HuntSubmissions is a page of the submissions of all teams.

@@ -44,6 +44,13 @@ type Submission struct {
 
 	AnswerText string `json:"answer_text,omitempty"` // for staff: the texts of the choices that the answer selects
 
+	// Accepted means, in lists, that the guess counts for its clue now, although its verdict says otherwise, as after a
+	// rejudge.
+	Accepted bool `json:"accepted,omitempty"`
+	// Revoked means, in lists, that the solve or the part that the guess earned was taken away, or has moved to another
+	// guess.
+	Revoked bool `json:"revoked,omitempty"`
+
 	// Receipt proves when the team made this guess. To send the guess again after a restore, pass it as contact. It is
 	// absent in lists, and where the time does not matter.
 	Receipt string `json:"receipt,omitempty"`
@@ -99,6 +106,8 @@ func RecordedSubmission(s *view.Submission) Submission {
 	out.Player = s.Player
 	out.Position = input.PositionOf(s.Position)
 	out.Media = s.Media
+	out.Accepted = s.Accepted
+	out.Revoked = s.Revoked
 	return out
 }
 

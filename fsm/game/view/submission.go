@@ -43,6 +43,10 @@ type Submission struct {
 	// Saved means that the verdict is withheld, and VerdictPending stands in for it; see WithoutVerdict.
 	Saved bool `cbor:"160,keyasint,omitempty"`
 
+	// Accepted and Revoked are those of FeedRow. Only ListSubmissions sets them.
+	Accepted bool `cbor:"190,keyasint,omitempty"`
+	Revoked  bool `cbor:"191,keyasint,omitempty"`
+
 	// Delta is the guess's partition.Change.Delta, so that the phone that has guessed can get its changes along with
 	// the verdict. It is only in a command's result, and not in that of a retry.
 	Delta string `cbor:"-"`

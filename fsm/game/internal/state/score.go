@@ -71,6 +71,9 @@ func (s *Scoring) isRanked(t *Team, p *Progress) bool {
 	return p.Solved && !p.Practice && !outside && !s.prices(p.Clue).Revoked && t.Counts(p.Clue)
 }
 
+// IsRevoked reports whether an edit has deleted a clue together with the points of its solves.
+func (s *Scoring) IsRevoked(clue uint32) bool { return s.prices(clue).Revoked }
+
 // basePoints returns the points that the rules give a clue, from which the worth of a solve is derived. It returns 0
 // for a revoked clue, and for a clue that a past scoring does not know.
 func (s *Scoring) basePoints(clue uint32) int64 {

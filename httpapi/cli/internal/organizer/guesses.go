@@ -193,7 +193,8 @@ func huntSubmissions(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.ListHuntSubmissions, &cobra.Command{
 		Use:   "submissions HUNT",
 		Short: "List the guesses of all teams, newest first",
-		Long:  "List the guesses of all teams, newest first, with the verdicts that the teams received.",
+		Long:  "List the guesses of all teams, newest first, with the verdicts that the teams received.\n" +
+			"A guess that a correction has changed is shown as revoked or accepted.",
 		Example: `  cairn hunt submissions lighthouse --clue tide-table --verdict incorrect --since 15m
   cairn hunt submissions lighthouse --limit 0 -o json > guesses.json`,
 	})
@@ -225,8 +226,19 @@ func feedTable(rows []rest.HuntSubmission) *term.Table {
 	t := term.NewTable("@AT", "=TEAM", "=CLUE", "=VERDICT", "ANSWER", "PLAYER")
 	for i := range rows {
 		s := &rows[i]
-		t.Add(&s.At, s.Team, term.OrDash(s.Clue), strings.ReplaceAll(s.Verdict, "_", " "),
+		t.Add(&s.At, s.Team, term.OrDash(s.Clue), verdictText(&s.Submission),
 			guessText(cmp.Or(s.AnswerText, s.Answer), s.Media, s.Position), term.OrDash(s.Player))
 	}
 	return t.WithoutEmpty("PLAYER")
+}
+
+// verdictText returns what a guess counts as now.
+func verdictText(s *rest.Submission) string {
+	switch {
+	case s.Revoked:
+		return "revoked"
+	case s.Accepted:
+		return "accepted"
+	}
+	return strings.ReplaceAll(s.Verdict, "_", " ")
 }

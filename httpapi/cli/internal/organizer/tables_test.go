@@ -29,6 +29,22 @@ func TestBoardFits(t *testing.T) {
 	}
 }
 
+func TestSubmissionsShowCorrections(t *testing.T) {
+	for want, guess := range map[string]rest.Submission{
+		"revoked":  {Verdict: "correct", Revoked: true},
+		"accepted": {Verdict: "incorrect", Accepted: true},
+	} {
+		var b strings.Builder
+		table := feedTable([]rest.HuntSubmission{{Submission: guess}})
+		if err := table.Write(&b, 80, func(s string) string { return s }); err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(b.String(), want) || strings.Contains(b.String(), "correct") {
+			t.Errorf("want %s:\n%s", want, b.String())
+		}
+	}
+}
+
 // TestSubmissionsFit checks that each answer takes one line of 80 columns, so that an answer with
 // newlines cannot forge rows.
 func TestSubmissionsFit(t *testing.T) {

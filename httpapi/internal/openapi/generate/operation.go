@@ -125,7 +125,7 @@ func (g *generator) params(op *rest.Operation) (params []*huma.Param) {
 	headers := slices.Clone(op.Headers)
 	if op.Localized {
 		params = append(params, &huma.Param{
-			Name: "lang", In: "query", Schema: &huma.Schema{Type: "string"},
+			Name: rest.LanguageParam, In: "query", Schema: &huma.Schema{Type: "string"},
 			Description: "The language of the hunt's texts, such as de. It overrides Accept-Language.",
 		})
 		headers = append(headers, "Accept-Language")

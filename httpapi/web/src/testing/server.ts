@@ -66,11 +66,13 @@ class NetworkError extends TypeError {}
 
 interface OpenApi {
   paths: Record<string, Record<string, OpenApiOperation>>;
+  components: { parameters: Record<string, Parameter> };
 }
 interface OpenApiOperation {
-  parameters?: unknown[];
+  parameters?: Parameter[];
   responses: Record<string, { content?: Record<string, Example> }>;
 }
+type Parameter = { name?: string; $ref?: string };
 type Example = { example?: unknown };
 
 const openApi: OpenApi = JSON.parse(
@@ -95,6 +97,14 @@ export function example<R extends Route>(route: R, changes?: Partial<Reply<R>>):
 export function takesKey(route: Route): boolean {
   const [method, path] = route.split(' ') as [string, string];
   return /Idempotency-?Key/.test(JSON.stringify(openApi.paths[path]![method.toLowerCase()]!.parameters ?? []));
+}
+
+/** Returns the names in a query that the server would reject. Every route accepts lang, session and proof. */
+function unknownParameters(route: Route, query: Record<string, string>): string[] {
+  const [method, path] = route.split(' ') as [string, string];
+  const declared = openApi.paths[path]![method.toLowerCase()]!.parameters ?? [];
+  const names = declared.map(({ name, $ref }) => name ?? openApi.components.parameters[$ref!.split('/').at(-1)!]!.name);
+  return Object.keys(query).filter((name) => ![...names, 'lang', 'session', 'proof'].includes(name));
 }
 
 /** Returns the parameters of a request's path, or undefined if the request is for another route. */
@@ -221,6 +231,7 @@ class FakeServer {
     const text = await request.text();
     const body = text && headers.get('Content-Type') === 'application/json' ? JSON.parse(text) : undefined;
     const query = Object.fromEntries(url.searchParams);
+    for (const name of unknownParameters(route, query)) this.failures.push(`${route} has no parameter ${name}`);
     const sent = { params: match(route, line), query, headers, credentials, body, text };
     this.log.push({ route, sent });
 
