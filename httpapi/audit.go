@@ -52,7 +52,7 @@ func listAuditRecords(c *call, p rest.AuditParams, _ rest.None) (*rest.AuditLog,
 	}
 
 	out := rest.AuditLog{
-		Records:      show.List(page.Records[:min(len(page.Records), p.PageSize)], restAuditRecord),
+		Records:      show.List(page.Records[:min(len(page.Records), p.PageSize)], c.restAuditRecord),
 		DroppedUntil: show.Time(page.Dropped),
 	}
 	if len(page.Records) > p.PageSize {
@@ -65,10 +65,13 @@ func listAuditRecords(c *call, p rest.AuditParams, _ rest.None) (*rest.AuditLog,
 	return &out, nil
 }
 
-func restAuditRecord(r *audit.Record) rest.AuditRecord {
+func (c *call) restAuditRecord(r *audit.Record) rest.AuditRecord {
 	actor := rest.AuditActor(r.Actor)
 	if actor.Role == audit.RoleTeam {
 		actor.Token = "" // it only names the team's stream in the log
+	} else if actor.Name == "" { // the log has the name of an organizer only if it was invited
+		token, _ := c.game.Metadata().State().Token(actor.Token)
+		actor.Name = token.Name
 	}
 	return rest.AuditRecord{
 		ID:     r.ID,

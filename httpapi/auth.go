@@ -52,7 +52,7 @@ func (c *call) tokenConsistency() Consistency {
 func (c *call) Authorize() error {
 	// A team's read asks its partition twice: whether the token is revoked, and then for the data. With this
 	// context, the two share one read barrier.
-	if c.Route.Access == permission.Team && c.IsRead() {
+	if (c.Route.Access == permission.Team || c.Route.Access == permission.TeamResults) && c.IsRead() {
 		c.Ctx = engine.WithBarrier(c.Ctx)
 	}
 	if err := c.authorize(); err != nil {
@@ -115,7 +115,7 @@ func (c *call) watchCaller() {
 	}
 
 	var owner string
-	if c.Principal.IsCreator() {
+	if c.Principal.OfOwner() {
 		owner = c.Principal.Owner
 	}
 	c.watch = engine.NewWatch(c.game.Metadata(), c.session.Ref().ID, owner)
@@ -245,6 +245,7 @@ func (c *call) openSession(authErr error) (err error) {
 		Team:        fsm.TeamID(c.Param("team")),
 		Fresh:       c.Route.Fresh,
 		BigScreen:   c.Route.BigScreen,
+		ForReaders:  c.Route.ForReaders,
 		Consistency: c.tokenConsistency(),
 		Language:    c.language(),
 		Deletes:     c.Route.ID == rest.DeleteHunt.ID,

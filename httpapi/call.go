@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -221,6 +222,13 @@ func (c *call) respond(out any) error {
 	if c.Route.Out == nil {
 		c.W.WriteHeader(status)
 		return nil
+	}
+
+	if c.Principal.IsReader() {
+		var allowed bool
+		if out, allowed = forReader(out); !allowed {
+			return fmt.Errorf("%s is for readers, but forReader lacks its response", c.Route.ID)
+		}
 	}
 
 	c.setStaleness()

@@ -38,7 +38,7 @@ const (
 	Stale   = engine.Stale
 )
 
-// Tokens verifies and manages admin, organizer, judge, display and join tokens, and their sessions.
+// Tokens verifies and manages the tokens of staff and of joining nodes, and their sessions.
 // Team tokens belong to the game service.
 type Tokens interface {
 	// Authenticate resolves a token or session. It returns Unauthenticated if that is
@@ -47,12 +47,7 @@ type Tokens interface {
 	// AuthenticateStale is Authenticate, but may accept an admin token whose revocation this
 	// node has missed. Its result authorizes local views of the cluster and nothing else.
 	AuthenticateStale(ctx context.Context, token string) (*access.Principal, error)
-	CreateToken(
-		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
-	) (catalog.Token, string, error)
-	CreateDelegated(
-		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
-	) (catalog.Token, string, error)
+	CreateToken(ctx context.Context, act audit.Act, in auth.NewToken) (catalog.Token, string, error)
 	// Invite returns the secret of an invitation, which AcceptInvitation exchanges for that of a token.
 	Invite(
 		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,

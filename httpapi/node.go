@@ -57,6 +57,7 @@ func gamePrincipal(p *auth.Principal, err error) (*access.Principal, error) {
 		Expires: p.Expires,
 		Token:   p.Token,
 		Name:    p.Name,
+		Invited: p.Invited,
 		Owner:   p.Owner,
 		Node:    p.Node,
 		KeyHash: p.KeyHash,

@@ -123,6 +123,10 @@ func signIn(c *call, _ rest.None, in rest.NewSession) (*rest.WhoAmI, error) {
 		return nil, cmp.Or(c.addressLimited, err)
 	}
 
+	if who.IsReader() {
+		return nil, errReaderSignIn
+	}
+
 	// A team's cookie holds its token. Staff get a session instead, which can be revoked without the token.
 	if who.Role != access.RoleTeam {
 		secret, err = c.api.replaceSession(c, who)
@@ -202,6 +206,8 @@ func (c *call) whoAmI(p *access.Principal) *rest.WhoAmI {
 		Player:    p.Player,
 		ExpiresAt: show.Time(p.Expires),
 		Name:      p.Name,
+		Invited:   p.Invited,
+		Owner:     p.Owner,
 		TokenID:   p.Token,
 		Proof:     c.linkProof(),
 		Desktop:   c.api.Desktop != nil && p.Role == access.RoleAdmin,
@@ -211,7 +217,6 @@ func (c *call) whoAmI(p *access.Principal) *rest.WhoAmI {
 	}
 	if p.IsCreator() {
 		st := c.game.Metadata().State()
-		out.Owner = p.Owner
 		out.Quota = new(restQuota(st.Quota(p.Owner)))
 		out.Use = new(restUse(st.OwnerUse(p.Owner)))
 	}

@@ -121,7 +121,7 @@ func shiftTeams(c *call, _ rest.HuntPath, in rest.Shift) (*rest.Shifted, error) 
 }
 
 func getTeam(c *call, p rest.TeamParams, _ rest.None) (*rest.Team, error) {
-	t, values, err := c.game.Teams.Get(c.Ctx, c.session, c.consistency)
+	t, values, err := c.game.Teams.GetResult(c.Ctx, c.session, c.consistency)
 	if err != nil {
 		return nil, err
 	}

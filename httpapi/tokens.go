@@ -49,7 +49,8 @@ func createDelegated(c *call, role string, in rest.NewHuntToken) (*rest.TokenCre
 	if err != nil {
 		return nil, err
 	}
-	t, secret, err := c.cluster.CreateDelegated(c.Ctx, c.session.Act(), role, c.session.Ref().ID, name, ttl)
+	token := auth.NewToken{Role: role, Name: name, Hunt: c.session.Ref().ID, TTL: ttl}
+	t, secret, err := c.cluster.CreateToken(c.Ctx, c.session.Act(), token)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +102,7 @@ func revokeDelegated(c *call, id string, roles ...string) error {
 	}
 
 	who := c.session.Who()
-	invited := who.Name != "" && !who.CreatesHunts() // other organizers of one hunt have no name
+	invited := who.Invited && !who.CreatesHunts()
 	if invited && tokens[i].Role == access.RoleOrganizer && id != who.Token {
 		return fsm.Errorf(fsm.Forbidden, "an invited organizer cannot revoke another; ask the person who invited you")
 	}
@@ -130,12 +131,17 @@ const (
 	maxTTL = 10 * 365 * 24 * time.Hour
 )
 
-var undelegatedRoles = []string{access.RoleAdmin, access.RoleOrganizer, access.RoleCreator, roleJoin}
+var undelegatedRoles = []string{access.RoleAdmin, access.RoleOrganizer, access.RoleCreator, access.RoleReader, roleJoin}
 
 func createToken(c *call, _ rest.None, in rest.NewToken) (*rest.TokenCreated, error) {
 	ttl, err := checkNewToken(&in)
 	if err != nil {
 		return nil, err
+	}
+	if in.Name != "" {
+		if in.Name, err = cleanTokenName(in.Name); err != nil {
+			return nil, err
+		}
 	}
 
 	var t catalog.Token
@@ -143,7 +149,9 @@ func createToken(c *call, _ rest.None, in rest.NewToken) (*rest.TokenCreated, er
 	if in.Role == access.RoleCreator {
 		t, secret, err = c.createCreator(auth.NewCreator{Owner: in.Owner, Name: in.Name, TTL: ttl})
 	} else {
-		t, secret, err = c.cluster.CreateToken(c.Ctx, c.session.Act(), in.Role, in.Hunt, ttl, in.Uses)
+		t, secret, err = c.cluster.CreateToken(c.Ctx, c.session.Act(), auth.NewToken{
+			Role: in.Role, Name: in.Name, Hunt: in.Hunt, Owner: in.Owner, TTL: ttl, Uses: in.Uses,
+		})
 	}
 	if err != nil {
 		return nil, err
@@ -153,17 +161,18 @@ func createToken(c *call, _ rest.None, in rest.NewToken) (*rest.TokenCreated, er
 
 func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 	delegated := catalog.Delegated(in.Role)
+	reader := in.Role == access.RoleReader
 	switch {
 	case !delegated && !slices.Contains(undelegatedRoles, in.Role):
-		return 0, problem.Invalid("role", "must be admin, organizer, creator, judge, display or join")
-	case in.Role != access.RoleCreator && in.Name != "":
-		return 0, problem.Invalid("name", "is for creators only")
-	case in.Role != access.RoleCreator && in.Owner != "":
-		return 0, problem.Invalid("owner", "is for creators only")
+		return 0, problem.Invalid("role", "must be admin, organizer, creator, reader, judge, display or join")
+	case in.Owner != "" && in.Role != access.RoleCreator && !reader:
+		return 0, problem.Invalid("owner", "is for creators and readers only")
+	case in.Owner != "" && in.Hunt != "" && reader:
+		return 0, problem.Invalid("owner", "cannot be combined with hunt")
 	case in.Hunt == "" && delegated:
 		return 0, problem.Invalid("hunt", "is required for a %s", in.Role)
-	case in.Hunt != "" && in.Role != access.RoleOrganizer && !delegated:
-		return 0, problem.Invalid("hunt", "is for organizers, judges and displays only")
+	case in.Hunt != "" && in.Role != access.RoleOrganizer && !reader && !delegated:
+		return 0, problem.Invalid("hunt", "is for organizers, readers, judges and displays only")
 	case in.Hunt != "" && !fsm.ValidID(string(in.Hunt)):
 		return 0, problem.Invalid("hunt", "must be the id of a hunt")
 	case in.Uses != 0 && in.Role != roleJoin:

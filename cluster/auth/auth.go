@@ -1,7 +1,8 @@
 // Package auth issues, revokes and verifies bearer tokens. The prefix of a token identifies
 // its type:
 //
-//   - Admin, organizer, creator, judge, display and join tokens are random. The controller stores their SHA-256.
+//   - Admin, organizer, creator, reader, judge, display and join tokens are random. The controller stores their
+//     SHA-256.
 //   - A session stands for one of those in a browser's cookie, and is stored in the same way.
 //   - An invitation authenticates nothing. It is exchanged once for an organizer, creator or judge token.
 //   - The token of an account at an identity provider has no secret, only sessions.
@@ -35,6 +36,7 @@ const (
 	RoleAdmin     = "admin"
 	RoleOrganizer = "organizer"
 	RoleCreator   = catalog.RoleCreator
+	RoleReader    = catalog.RoleReader
 	RoleJudge     = "judge"
 	RoleDisplay   = "display"
 	RoleJoin      = "join"
@@ -53,8 +55,9 @@ const (
 type Principal struct {
 	Role    string      // any but RoleJoin
 	Token   string      // id of the stored token; empty for a key token
-	Name    string      // of a judge, display, invited organizer or account
-	Owner   string      // of a creator
+	Name    string      // of the stored token, if it has one
+	Invited bool        // the token began as an invitation
+	Owner   string      // of a creator, or of the hunts that a reader reads
 	Node    fsm.NodeID  // of a key token: the node that its creator named as the source of the key
 	Hunt    fsm.HuntRef // zero if the token is not restricted to one hunt
 	Expires fsm.Time    // 0 means never

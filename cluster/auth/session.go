@@ -67,8 +67,14 @@ func sessionEnd(s *catalog.Session) time.Time {
 
 // principal returns the holder of the credential, without its hunt.
 func (c credential) principal() *Principal {
-	p := &Principal{Role: c.token.Role, Token: c.token.ID, Name: c.token.Name, Expires: c.token.Expires}
-	if c.token.Role == RoleCreator {
+	p := &Principal{
+		Role:    c.token.Role,
+		Token:   c.token.ID,
+		Name:    c.token.Name,
+		Invited: c.token.Invited(),
+		Expires: c.token.Expires,
+	}
+	if c.token.Hunt == "" { // the token of one hunt names its owner only for the quota
 		p.Owner = c.token.Owner
 	}
 	if c.session != nil {

@@ -21,6 +21,7 @@ import (
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/controller/table"
+	"cairn/fsm/feature"
 )
 
 const (
@@ -33,6 +34,7 @@ var rolePrefix = map[string]string{
 	RoleAdmin:     "cairn_a_",
 	RoleOrganizer: "cairn_o_",
 	RoleCreator:   "cairn_c_",
+	RoleReader:    "cairn_v_", // v: viewer
 	RoleJudge:     "cairn_r_", // r: reviewer
 	RoleDisplay:   "cairn_d_",
 }
@@ -50,7 +52,7 @@ func hasRolePrefix(token string) bool {
 func newID() string { return strings.ToLower(ulid.Make().String()) }
 
 // Generate returns the record and the text of a new token, without storing it. Only an
-// organizer, judge or display token may name a hunt, and only a join token may limit its uses; other
+// organizer, reader, judge or display token may name a hunt, and only a join token may limit its uses; other
 // combinations are Invalid. A zero ttl means one day for a join token, and no expiry otherwise.
 func (s *Service) Generate(
 	role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
@@ -74,9 +76,9 @@ func (s *Service) generate(
 ) (t catalog.Token, text string, err error) {
 	switch {
 	case role != RoleJoin && rolePrefix[role] == "":
-		err = fsm.Errorf(fsm.Invalid, "role %q is not one of admin, organizer, creator, judge, display, join", role)
-	case hunt != "" && role != RoleOrganizer && !catalog.Delegated(role):
-		err = fsm.Errorf(fsm.Invalid, "only an organizer, judge or display token can be restricted to a hunt")
+		err = fsm.Errorf(fsm.Invalid, "%q is not the role of a token", role)
+	case hunt != "" && role != RoleOrganizer && role != RoleReader && !catalog.Delegated(role):
+		err = fsm.Errorf(fsm.Invalid, "only an organizer, reader, judge or display can be restricted to a hunt")
 	case role == RoleJoin:
 		ttl = cmp.Or(ttl, defaultJoinTTL)
 		text, err = s.joinTokenText(d)
@@ -110,28 +112,40 @@ func (s *Service) joinTokenText(d draw) (string, error) {
 	return transport.JoinToken(d.id, s.id.Keys.Load().Active().Authority.Fingerprint(), d.secret)
 }
 
+// NewToken is a request for a token. Generate says which fields a role may have.
+type NewToken struct {
+	Role  string
+	Name  string
+	Hunt  fsm.HuntID
+	Owner string // restricts a reader to the hunts of this owner
+	TTL   time.Duration
+	Uses  uint32
+}
+
 // CreateToken generates and stores a token. Its text cannot be retrieved later. It returns
-// NotFound if the hunt does not exist.
-func (s *Service) CreateToken(
-	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
-) (catalog.Token, string, error) {
-	t, text, err := s.issue(ctx, role, hunt, ttl, uses)
+// NotFound if the hunt or the owner does not exist.
+func (s *Service) CreateToken(ctx context.Context, act audit.Act, in NewToken) (catalog.Token, string, error) {
+	if err := checkLevel(in, s.meta.State().Level()); err != nil {
+		return catalog.Token{}, "", err
+	}
+	t, text, err := s.issue(ctx, in.Role, in.Hunt, in.TTL, in.Uses)
 	if err != nil {
 		return t, "", err
 	}
+	t.Name = in.Name
+	t.Owner = in.Owner
 	return s.store(ctx, act, t, text)
 }
 
-// CreateDelegated is CreateToken for a judge or display, whose token has a name.
-func (s *Service) CreateDelegated(
-	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
-) (catalog.Token, string, error) {
-	t, text, err := s.issue(ctx, role, hunt, ttl, 0)
-	if err != nil {
-		return t, "", err
+// checkLevel rejects a token that a node of version 2.1 would misread.
+func checkLevel(in NewToken, level feature.Level) error {
+	switch {
+	case in.Role == RoleReader:
+		return feature.Require("the role reader", 7, level)
+	case in.Role == RoleOrganizer && in.Name != "": // that version takes an organizer with a name for an invited one
+		return feature.Require("a name for an organizer's token", 7, level)
 	}
-	t.Name = name
-	return s.store(ctx, act, t, text)
+	return nil
 }
 
 // store commits a generated token, as an act of act.Actor, and passes text through. A token whose Owner is its own

@@ -65,7 +65,7 @@ func (s streamID) pool() int {
 	switch s.role {
 	case RoleTeam:
 		return 2
-	case "organizer", "creator", "judge":
+	case "organizer", "creator", "judge", "reader":
 		return 1
 	}
 	return 0

@@ -30,7 +30,13 @@ func Check(v any, cluster Level) error {
 
 func check(v any, cluster Level) error {
 	name, needed := findAbove(reflect.ValueOf(v), cluster)
-	if needed == 0 {
+	return Require(name, needed, cluster)
+}
+
+// Require returns the error of Check if a cluster is below the level that a feature needs. It is for a feature that no
+// type or field stands for, such as a new value of a string.
+func Require(name string, needed, cluster Level) error {
+	if cluster >= needed {
 		return nil
 	}
 

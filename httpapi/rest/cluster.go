@@ -14,6 +14,7 @@ var (
 		Summary: "Get the leader of each partition",
 		Doc: `Any node serves any request. Sending a team's requests to the leader of its partition saves one hop.
 The slot function does not apply to a hunt's first 64 teams, which share a slot.`,
+		ForReaders: true,
 	})
 	GetCluster = declare[Read, None, Cluster](Operation{
 		ID: "getCluster", Method: "GET", Path: "/v1/cluster", Access: permission.Admin,

@@ -76,6 +76,7 @@ type Operation struct {
 	LocalView    bool // with consistency=stale, it is served without a quorum
 	Exempt       bool // it is not subject to rate limits or to the limit on requests
 	BigScreen    bool // a display token may use it
+	ForReaders   bool // a reader's token may use it, which requires GET; see forReader in package httpapi
 	CookieOnly   bool // a session's cookie suffices without its key, as an img element requires
 	GrantsAccess bool // its result outlasts a session, so a session without a key may not use it
 
@@ -150,7 +151,7 @@ var operations []*Operation
 // Operations returns the operations of all endpoints.
 func Operations() []*Operation { return slices.Clone(operations) }
 
-// declare completes an operation and adds it to Operations. It panics if Params does not fit the path.
+// declare completes an operation and adds it to Operations. It panics if the declaration is inconsistent.
 //
 // The compiler copies a generic function for each endpoint, so this one only passes its types on.
 func declare[Params, In, Out any](op Operation) Endpoint[Params, In, Out] {
@@ -182,6 +183,9 @@ func add(op *Operation, params, in, out reflect.Type) *Operation {
 		panic("rest: a parameter of the path of " + op.ID + " has no field")
 	}
 
+	if op.ForReaders && op.Method != "GET" {
+		panic("rest: " + op.ID + " is for readers, but is no read")
+	}
 	if op.Keyed || op.Method == "GET" {
 		op.Idempotent = true
 	}

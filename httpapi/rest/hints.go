@@ -37,8 +37,9 @@ var (
 		Keyed:   true,
 	})
 	GetTimeline = declare[TeamPage, None, Timeline](Operation{
-		ID: "getTimeline", Method: "GET", Path: teamPath + "/timeline", Access: permission.Team,
-		Summary: "List a team's events and their effects, oldest first",
+		ID: "getTimeline", Method: "GET", Path: teamPath + "/timeline", Access: permission.TeamResults,
+		Summary:    "List a team's events and their effects, oldest first",
+		ForReaders: true,
 	})
 )
 

@@ -25,14 +25,16 @@ var (
 		Summary: "List the hunts visible to the token",
 		Doc: "One page of a search looks at no more than 10,000 hunts, so it can be empty and still have a " +
 			"next_page_token.",
-		Localized: true,
+		Localized:  true,
+		ForReaders: true,
 	})
 	GetHunt = declare[HuntPath, None, Hunt](Operation{
 		ID: "getHunt", Method: "GET", Path: huntPath, Access: permission.Preview,
 		Summary:  "Get a hunt; organizers also get its document",
 		Doc:      "The ETag identifies the version, for If-Match of an edit.",
 		Statuses: cacheable, Headers: []string{"If-None-Match"}, Fresh: true, BigScreen: true,
-		Localized: true,
+		Localized:  true,
+		ForReaders: true,
 	})
 	ReplaceHunt = declare[HuntPath, Document, Hunt](Operation{
 		ID: "replaceHunt", Method: "PUT", Path: huntPath, Access: permission.Organize,

@@ -11,6 +11,7 @@ var (
 		ID: "whoAmI", Method: "GET", Path: "/v1/whoami", Access: permission.Token,
 		Summary:   "Get the principal of the token",
 		BigScreen: true, CookieOnly: true,
+		ForReaders: true,
 	})
 	JoinTeam = declare[HuntPath, Join, Joined](Operation{
 		ID: "joinTeam", Method: "POST", Path: huntPath + "/join", Access: permission.Open,
@@ -60,14 +61,16 @@ type SessionParams struct {
 
 // WhoAmI describes the token of the request.
 type WhoAmI struct {
-	Role      string     `json:"role" enum:"admin,organizer,creator,judge,display,team"` // what the token may do
-	Hunt      fsm.HuntID `json:"hunt,omitempty"`                                         // absent if the token is for all hunts
-	Team      fsm.TeamID `json:"team,omitempty"`                                         // the id of a team token's team
-	Player    string     `json:"player,omitempty"`                                       // the name given when joining
-	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`                                   // absent if the token does not expire
+	Role      string     `json:"role" enum:"admin,organizer,creator,reader,judge,display,team"` // what the token may do
+	Hunt      fsm.HuntID `json:"hunt,omitempty"`                                                // absent if the token is for all hunts
+	Team      fsm.TeamID `json:"team,omitempty"`                                                // the id of a team token's team
+	Player    string     `json:"player,omitempty"`                                              // the name given when joining
+	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`                                          // absent if the token does not expire
 
-	Name    string `json:"name,omitempty"`     // the name of a judge, display, invited organizer or account
+	Name    string `json:"name,omitempty"`     // the token's name, if it has one
 	TokenID string `json:"token_id,omitempty"` // the id under which the token is listed; absent for a team
+	// Invited is true if the token began as an invitation. An invited organizer of one hunt can invite only judges.
+	Invited bool `json:"invited,omitempty"`
 	// Proof is derived from the request's Cairn-Session-Key. As the query parameter proof, it replaces
 	// that header in a link to a download. It grants nothing without the session's cookie.
 	Proof string `json:"proof,omitempty"`
@@ -76,7 +79,7 @@ type WhoAmI struct {
 	// SingleNode is true for an admin of a cluster that has one node.
 	SingleNode bool `json:"single_node,omitempty"`
 
-	Owner string    `json:"owner,omitempty"` // of a creator: the id of its owner
+	Owner string    `json:"owner,omitempty"` // of a creator, or the reader of an owner's hunts: the owner's id
 	Quota *Quota    `json:"quota,omitempty"` // of a creator: what it may have
 	Use   *OwnerUse `json:"use,omitempty"`   // of a creator: what it has
 }

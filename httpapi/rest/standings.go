@@ -15,15 +15,17 @@ var (
 		Summary:  "Get the leaderboard",
 		Doc:      "By default it is cached for a second, and lists the competing teams that have a solve or a score.",
 		Statuses: cacheable, Headers: []string{"If-None-Match"}, Media: "text/csv",
-		BigScreen: true,
+		BigScreen:  true,
+		ForReaders: true,
 	})
 	GetCTFtimeFeed = declare[CTFtimeParams, None, CTFtimeFeed](Operation{
 		ID: "getCTFtimeFeed", Method: "GET", Path: huntPath + "/leaderboard/ctftime", Access: permission.Read,
 		Summary:  "Get the whole leaderboard as the standings feed of CTFtime",
 		Statuses: cacheable, Headers: []string{"If-None-Match"}, BigScreen: true,
+		ForReaders: true,
 	})
 	GetResults = declare[ResultsParams, None, Raw](Operation{
-		ID: "getResults", Method: "GET", Path: huntPath + "/results", Access: permission.Organize,
+		ID: "getResults", Method: "GET", Path: huntPath + "/results", Access: permission.Results,
 		Summary: "Download the results of every team, as CSV, .xlsx or IOF XML",
 		Doc: "It includes disqualified teams, and except for `iof` hidden and test teams, and ignores a freeze. " +
 			"With `type=xlsx`, `lang` or `labels`, the rows are in the order of the console. Times are in the hunt's " +
@@ -32,15 +34,18 @@ var (
 			"times clues.",
 		Errors: []fsm.Kind{fsm.TooLarge},
 		Media:  "text/csv, application/xml, " + WorkbookMedia, Fresh: true,
+		ForReaders: true,
 	})
 	GetStats = declare[HuntRead, None, Stats](Operation{
-		ID: "getStats", Method: "GET", Path: huntPath + "/stats", Access: permission.Organize,
-		Summary: "Get counts of teams, verdicts and solves",
+		ID: "getStats", Method: "GET", Path: huntPath + "/stats", Access: permission.Results,
+		Summary:    "Get counts of teams, verdicts and solves",
+		ForReaders: true,
 	})
 	GetLeaderboardHistory = declare[HistoryParams, None, History](Operation{
 		ID: "getLeaderboardHistory", Method: "GET", Path: huntPath + "/leaderboard/history", Access: permission.Read,
 		Summary:  "Get the leading teams' scores over time",
 		Statuses: cacheable, Headers: []string{"If-None-Match"}, BigScreen: true,
+		ForReaders: true,
 	})
 	FreezeHunt = declare[HuntPath, Freeze, Hunt](Operation{
 		ID: "freezeHunt", Method: "POST", Path: huntPath + "/freeze", Access: permission.Organize,

@@ -42,12 +42,14 @@ var (
 		Sample: `{"by": "30m"}`,
 	})
 	ListTeams = declare[TeamsParams, None, Teams](Operation{
-		ID: "listTeams", Method: "GET", Path: huntPath + "/teams", Access: permission.Organize,
-		Summary: "List teams by id",
+		ID: "listTeams", Method: "GET", Path: huntPath + "/teams", Access: permission.Results,
+		Summary:    "List teams by id",
+		ForReaders: true,
 	})
 	GetTeam = declare[TeamParams, None, Team](Operation{
-		ID: "getTeam", Method: "GET", Path: teamPath, Access: permission.Team,
-		Summary: "Get a team and its progress",
+		ID: "getTeam", Method: "GET", Path: teamPath, Access: permission.TeamResults,
+		Summary:    "Get a team and its progress",
+		ForReaders: true,
 	})
 	UpdateTeam = declare[TeamPath, TeamPatch, Team](Operation{
 		ID: "updateTeam", Method: "PATCH", Path: teamPath, Access: permission.Organize,

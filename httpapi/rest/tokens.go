@@ -9,9 +9,11 @@ import (
 var (
 	CreateToken = declare[None, NewToken, TokenCreated](Operation{
 		ID: "createToken", Method: "POST", Path: "/v1/tokens", Access: permission.Admin,
-		Summary: "Create an admin, organizer, creator, judge, display or join token",
+		Summary: "Create an admin, organizer, creator, reader, judge, display or join token",
 		Doc: "The secret cannot be retrieved later. A creator's token needs the `name` of a new owner, or the id of " +
-			"an existing `owner`.",
+			"an existing `owner`.\n\nA reader reads the results, timelines and teams of one `hunt`, of one `owner`'s " +
+			"hunts, or of all hunts. It changes nothing, and gets no answers, codes, tokens, photos or names of " +
+			"players.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.NotFound},
 		Statuses: created, GrantsAccess: true, Keyed: true,
 		Sample: `{"role": "organizer", "ttl": "720h"}`,
@@ -88,13 +90,13 @@ type DisplayPath struct {
 // NewToken is a request to create a token. TTL is a duration; the default is no expiry for
 // admin and organizer tokens, and 24h for join tokens.
 type NewToken struct {
-	Role string     `json:"role" enum:"admin,organizer,creator,judge,display,join"` // a join token admits a node to the cluster
-	Hunt fsm.HuntID `json:"hunt,omitempty"`                                         // restricts the token to one hunt
-	TTL  string     `json:"ttl,omitempty"`                                          // a duration; the default is 24h for a join token, and otherwise no expiry
-	Uses uint32     `json:"uses,omitempty"`                                         // how many nodes a join token admits; unlimited if absent
+	Role string     `json:"role" enum:"admin,organizer,creator,reader,judge,display,join"` // a join token admits a node to the cluster
+	Hunt fsm.HuntID `json:"hunt,omitempty"`                                                // restricts the token to one hunt
+	TTL  string     `json:"ttl,omitempty"`                                                 // a duration; the default is 24h for a join token, and otherwise no expiry
+	Uses uint32     `json:"uses,omitempty"`                                                // how many nodes a join token admits; unlimited if absent
 
-	Name  string `json:"name,omitempty"`  // of a creator; at most 100 bytes
-	Owner string `json:"owner,omitempty"` // gives an existing owner a new creator's token
+	Name  string `json:"name,omitempty"`  // says who or what has the token; at most 100 bytes
+	Owner string `json:"owner,omitempty"` // the existing owner that a creator signs in as, or whose hunts a reader reads
 }
 
 // Token is a token without its secret, which only TokenCreated carries.
@@ -106,11 +108,11 @@ type Token struct {
 	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"` // absent if the token does not expire
 	UsesLeft  *uint32    `json:"uses_left,omitempty"`  // absent if its uses are unlimited
 
-	Name    string `json:"name,omitempty"`     // the name of a judge, display, invited organizer or account
+	Name    string `json:"name,omitempty"`     // says who or what has the token
 	FromKey bool   `json:"from_key,omitempty"` // created with a node's data directory, directly or through other tokens
 	Account string `json:"account,omitempty"`  // identifies a person who signs in through the identity provider
 
-	Owner string `json:"owner,omitempty"` // the id of a creator's owner, or of the owner of its hunt
+	Owner string `json:"owner,omitempty"` // the id of a creator's or reader's owner, or of the owner of its hunt
 
 	CreatedBy  string      `json:"created_by,omitempty"` // the id of the token that it ends with, if any
 	Dependents *Dependents `json:"dependents,omitempty"` // in the list of all tokens; absent if there are none

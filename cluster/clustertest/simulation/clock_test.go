@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/auth"
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -111,7 +112,7 @@ func revokeBehind(t *testing.T, leader, own time.Duration) {
 	cut, other := (lead+1)%3, (lead+2)%3
 	w.nodes[cut].skew.Store(int64(own))
 	time.Sleep(30 * time.Second)
-	tok, text, err := w.NodeAt(other).Auth().CreateToken(t.Context(), noAct, "admin", "", 0, 0)
+	tok, text, err := w.NodeAt(other).Auth().CreateToken(t.Context(), noAct, auth.NewToken{Role: "admin"})
 	if err != nil {
 		t.Fatal(err)
 	}

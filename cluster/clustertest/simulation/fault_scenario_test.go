@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/auth"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -138,7 +139,7 @@ func (s *scenario) recordedKeys(i int) (keys map[string]int) {
 // createToken creates an organizer's token for the hunt.
 func (s *scenario) createToken(ctx context.Context) (id, secret string) {
 	s.t.Helper()
-	token, secret, err := s.NodeAt(0).Auth().CreateToken(ctx, noAct, "organizer", s.hunt.ID, 0, 0)
+	token, secret, err := s.NodeAt(0).Auth().CreateToken(ctx, noAct, auth.NewToken{Role: "organizer", Hunt: s.hunt.ID})
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -243,7 +243,7 @@ func TestRevokedOnFormerMember(t *testing.T) {
 			row, _ := s.live(0).Meta.State().Partition(0)
 			leaver := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool { return !row.HasTarget(sn.id) })]
 			leader := s.live(s.controllerLeader())
-			token, text, err := leader.Auth().CreateToken(t.Context(), noAct, "admin", "", 0, 0)
+			token, text, err := leader.Auth().CreateToken(t.Context(), noAct, auth.NewToken{Role: "admin"})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/auth"
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/membership"
 	"cairn/cluster/internal/meta"
@@ -41,7 +42,7 @@ func TestJoinAuthorization(t *testing.T) {
 		defer s.net.listen("target").Close()
 		n, victim := s.nodes[0].node, s.nodes[1].node.Identity
 		token := func(ttl time.Duration, uses uint32) string {
-			_, text, err := n.Auth().CreateToken(t.Context(), noAct, "join", "", ttl, uses)
+			_, text, err := n.Auth().CreateToken(t.Context(), noAct, auth.NewToken{Role: "join", TTL: ttl, Uses: uses})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"cairn/cluster/auth"
 	"cairn/fsm/controller/table"
 )
 
@@ -49,7 +50,7 @@ func (c *Cluster) renewJoinToken() {
 		if n.Identity.Keys.Load().Public.Latest.Number == 1 {
 			return nil
 		}
-		_, text, err := n.Auth().CreateToken(ctx, noAct, "join", "", 0, 0)
+		_, text, err := n.Auth().CreateToken(ctx, noAct, auth.NewToken{Role: "join"})
 		if err == nil {
 			c.joinToken.Store(&text)
 		}

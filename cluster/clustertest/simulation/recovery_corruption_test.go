@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
+	"cairn/cluster/auth"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
@@ -338,7 +339,7 @@ func TestTokens(t *testing.T) {
 		if p, err := s.live(1).Auth().Authenticate(ctx, s.tokens.AdminToken); err != nil || p.Role != "admin" {
 			t.Fatalf("%+v, %v", p, err)
 		}
-		_, organizer, err := s.live(2).Auth().CreateToken(ctx, noAct, "organizer", "h", 0, 0)
+		_, organizer, err := s.live(2).Auth().CreateToken(ctx, noAct, auth.NewToken{Role: "organizer", Hunt: "h"})
 		if err != nil {
 			t.Fatal(err)
 		}

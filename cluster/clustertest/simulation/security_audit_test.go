@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
@@ -187,7 +188,7 @@ func TestAuditOfOperatorCommands(t *testing.T) {
 		for _, command := range []func(context.Context, audit.Act) error{
 			func(ctx context.Context, act audit.Act) error { return n.Admin().Transfer(ctx, act, 0, follower) },
 			func(ctx context.Context, act audit.Act) (err error) {
-				token, _, err = n.Auth().CreateToken(ctx, act, "organizer", "", 0, 0)
+				token, _, err = n.Auth().CreateToken(ctx, act, auth.NewToken{Role: "organizer"})
 				return err
 			},
 			func(ctx context.Context, act audit.Act) error { return n.Auth().RevokeToken(ctx, act, token.ID) },

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/auth"
 	"cairn/cluster/internal/rotation"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -89,7 +90,7 @@ func (s keySim) status() (st rotation.Status) {
 func (s keySim) newJoinToken() {
 	s.t.Helper()
 	s.do("create a join token", func(ctx context.Context) (err error) {
-		_, s.tokens.JoinToken, err = s.live(0).Auth().CreateToken(ctx, noAct, "join", "", 0, 0)
+		_, s.tokens.JoinToken, err = s.live(0).Auth().CreateToken(ctx, noAct, auth.NewToken{Role: "join"})
 		return err
 	})
 }
@@ -288,8 +289,7 @@ func TestJoinDuringRotation(t *testing.T) {
 		if b, err := s.begin(lead, false); err != nil || len(b.JoinTokens) != 1 {
 			t.Fatalf("began %+v, %v", b, err)
 		}
-		if _, _, err := s.live(lead).Auth().CreateToken(t.Context(), noAct, "join", "", 0,
-			0); fsm.KindOf(err) != fsm.Conflict {
+		if _, _, err := s.live(lead).Auth().CreateToken(t.Context(), noAct, auth.NewToken{Role: "join"}); fsm.KindOf(err) != fsm.Conflict {
 			t.Errorf("a join token during the rotation: %v", err)
 		}
 		s.nodes = append(s.nodes, &simNode{name: "n3", data: t.TempDir() + "/data", via: "n0"})

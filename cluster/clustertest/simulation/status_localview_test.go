@@ -108,7 +108,7 @@ func TestAuthenticateStale(t *testing.T) {
 		s := newSim(t, 3)
 		defer s.close()
 		create := func(role string, ttl time.Duration) (id, text string) {
-			token, text, err := s.live(0).Auth().CreateToken(t.Context(), noAct, role, "", ttl, 0)
+			token, text, err := s.live(0).Auth().CreateToken(t.Context(), noAct, auth.NewToken{Role: role, TTL: ttl})
 			if err != nil {
 				t.Fatal(err)
 			}

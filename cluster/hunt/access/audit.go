@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -75,7 +76,14 @@ func (p *Principal) actor() audit.Actor {
 	if p.IsTeam() { // the act's target names the team, and a player's name is personal data
 		return audit.Actor{Role: p.Role}
 	}
-	return audit.Actor{Role: p.Role, Token: p.Token, Name: p.Name, Node: p.Node}
+
+	// The log takes an organizer with a name for an invited one, and all of those share the room for one hunt's
+	// records. An invited colleague must not be able to displace the records of another token.
+	actor := audit.Actor{Role: p.Role, Token: p.Token, Name: p.Name, Node: p.Node}
+	if p.Role == RoleOrganizer && !p.Invited && !strings.HasPrefix(p.Token, audit.AccountPrefix) {
+		actor.Name = ""
+	}
+	return actor
 }
 
 // Commit proposes a command to the controller as an act of the caller.

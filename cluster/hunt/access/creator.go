@@ -17,10 +17,12 @@ import (
 //   - In a hunt that it was invited to, it is the holder of that invitation. It thus has an invited colleague's limits,
 //     and what it creates there ends with the invitation.
 //   - In any other hunt, and in one that does not exist, it stays as it is, and has the rights of a stranger.
+//
+// The reader of an owner's hunts is treated likewise, except that the owner's invitations give it nothing.
 
-// In returns the principal as which a caller acts in a hunt. It differs from who only for a creator.
+// In returns the principal as which a caller acts in a hunt. It differs from who only if that is OfOwner.
 func (a *Authorizer) In(who *Principal, hunt fsm.HuntID) *Principal {
-	if !who.IsCreator() {
+	if !who.OfOwner() {
 		return who
 	}
 	st := a.meta.State()
@@ -36,6 +38,9 @@ func (a *Authorizer) In(who *Principal, hunt fsm.HuntID) *Principal {
 		in.Hunt = ref
 		return &in
 	}
+	if who.IsReader() {
+		return &in
+	}
 
 	for t := range a.invitations(st, who.Owner) {
 		if t.Hunt == hunt && in.Role != RoleOrganizer { // of two invitations, the organizer's counts
@@ -44,6 +49,7 @@ func (a *Authorizer) In(who *Principal, hunt fsm.HuntID) *Principal {
 			in.Owner = ""
 			in.Token = t.ID
 			in.Name = t.Name
+			in.Invited = true
 		}
 	}
 	return &in
@@ -64,13 +70,15 @@ func (a *Authorizer) invitations(st *controller.State, owner string) iter.Seq[ca
 	}
 }
 
-// enterHunt replaces a creator's principal with what it is in the session's hunt.
+// enterHunt replaces a principal that is OfOwner with what it is in the session's hunt.
 func (s *Session) enterHunt(ctx context.Context) error {
 	creator := s.req.Who
-	if !creator.IsCreator() || s.ref.ID == "" {
+	if !creator.OfOwner() || s.ref.ID == "" {
 		return nil
 	}
-	s.creator = creator
+	if creator.IsCreator() {
+		s.creator = creator
+	}
 	s.req.Who = s.authorizer.In(creator, s.ref.ID)
 	if s.req.Who.Hunt.ID != "" {
 		return nil
@@ -133,7 +141,7 @@ func (s *Session) Watch(token *Principal) func() error {
 	organizes := s.Organizes()
 
 	return func() error {
-		if token.IsCreator() && hunt != "" && was.Hunt.ID != "" {
+		if token.OfOwner() && hunt != "" && was.Hunt.ID != "" {
 			if now := a.In(token, hunt); now.Hunt != was.Hunt || now.Token != was.Token {
 				return errForbidden
 			}

@@ -20,6 +20,7 @@ const (
 	RoleAdmin     = "admin"
 	RoleOrganizer = compiled.RoleOrganizer
 	RoleCreator   = catalog.RoleCreator
+	RoleReader    = catalog.RoleReader
 	RoleJudge     = "judge"
 	RoleDisplay   = "display"
 	RoleTeam      = "team"
@@ -29,14 +30,15 @@ const (
 // anonymous caller.
 type Principal struct {
 	Role       string
-	Hunt       fsm.HuntRef // zero for an admin, or an organizer of all hunts; for a creator, see creator.go
-	Owner      string      // of a creator
+	Hunt       fsm.HuntRef // zero for a token of all hunts; with an Owner, see creator.go
+	Owner      string      // of a creator, or of the hunts that a reader reads
 	Team       fsm.TeamID
 	Generation uint32     // of a team's token
 	Player     string     // the name that a team's player joined with, if any
 	Expires    fsm.Time   // 0 means never
 	Token      string     // id of a stored token
-	Name       string     // of a judge, display, invited organizer or account
+	Name       string     // of a stored token, if it has one
+	Invited    bool       // the stored token began as an invitation
 	Node       fsm.NodeID // of a key token: the node whose data directory it was made from
 	KeyHash    [32]byte   // of a browser's session: the SHA-256 of its key, or zero
 }
@@ -56,8 +58,11 @@ func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID)
 	organizesHunt := p.Role == RoleOrganizer && (allHunts || ofHunt)
 	ownsHunt := p.Role == RoleCreator && ofHunt && hunt != ""
 	organizer := organizesHunt || ownsHunt
+	readsAllHunts := allHunts && p.Owner == ""
+	reader := p.Role == RoleReader && (readsAllHunts || (ofHunt && hunt != ""))
 	judge := p.Role == RoleJudge && ofHunt
 	player := p.Role == RoleTeam && ofHunt
+	ownTeam := player && p.Team == team
 	display := p.Role == RoleDisplay && ofHunt
 
 	switch need {
@@ -68,12 +73,15 @@ func (p *Principal) Can(need permission.Level, hunt fsm.HuntID, team fsm.TeamID)
 	case permission.Organize:
 		return organizer
 	case permission.Team, permission.Play:
-		ownTeam := player && p.Team == team
 		return organizer || ownTeam
+	case permission.Results:
+		return organizer || reader
+	case permission.TeamResults:
+		return organizer || reader || ownTeam
 	case permission.Judge:
 		return organizer || judge
 	case permission.Read:
-		return organizer || judge || player || display
+		return organizer || reader || judge || player || display
 	case permission.Member:
 		return organizer || player
 	}
@@ -90,6 +98,12 @@ func (p *Principal) CreatesHunts() bool {
 
 // IsCreator reports whether the caller acts as an owner.
 func (p *Principal) IsCreator() bool { return p != nil && p.Role == RoleCreator }
+
+// IsReader reports whether the caller may only read results.
+func (p *Principal) IsReader() bool { return p != nil && p.Role == RoleReader }
+
+// OfOwner reports whether the caller's rights extend to the hunts of one owner.
+func (p *Principal) OfOwner() bool { return p.IsCreator() || (p.IsReader() && p.Owner != "") }
 
 // IsDisplay reports whether the caller is a big screen.
 func (p *Principal) IsDisplay() bool { return p != nil && p.Role == RoleDisplay }

@@ -36,6 +36,8 @@ type Request struct {
 	Fresh bool
 	// BigScreen marks a call that the big screen needs. A display token allows no other.
 	BigScreen bool
+	// ForReaders marks a call that reads results. A reader's token allows no other.
+	ForReaders bool
 	// Deletes marks the deletion of the hunt, which is the only call that a hunt admits while it is being restored.
 	// The session's hunt then has no document.
 	Deletes bool
@@ -103,6 +105,11 @@ func (s *Session) authorize(ctx context.Context) error {
 		if !s.req.BigScreen || otherHunt {
 			return errForbidden
 		}
+	}
+
+	// Readers could otherwise make every call that is open to strangers, such as registering a team.
+	if who.IsReader() && !s.req.ForReaders {
+		return errForbidden
 	}
 
 	if err := s.checkTeamsHunt(); err != nil {
@@ -176,6 +183,9 @@ func (s *Session) NoTeam() error { return fsm.Errorf(fsm.NotFound, "there is no 
 
 // Organizes reports whether the caller is an organizer of the hunt.
 func (s *Session) Organizes() bool { return s.req.Who.Can(permission.Organize, s.ref.ID, "") }
+
+// SeesResults reports whether the caller is an organizer or a reader of the hunt.
+func (s *Session) SeesResults() bool { return s.req.Who.Can(permission.Results, s.ref.ID, "") }
 
 // Judges reports whether the caller is a judge or an organizer of the hunt.
 func (s *Session) Judges() bool { return s.req.Who.Can(permission.Judge, s.ref.ID, "") }
@@ -428,7 +438,7 @@ func (s *Session) ResolvePlayer(name *string) error {
 func (s *Session) ViewAsPublic() { s.public = true }
 
 // SeesLive reports whether the freeze does not apply to the session.
-func (s *Session) SeesLive() bool { return s.Organizes() && !s.public }
+func (s *Session) SeesLive() bool { return s.SeesResults() && !s.public }
 
 // SeesRanks reports whether the loaded hunt shows its leaderboard to the caller.
 func (s *Session) SeesRanks() bool { return !s.hunt.Document.NoLeaderboard || s.SeesLive() }
@@ -471,7 +481,7 @@ func (s *Session) Holder() admission.Holder {
 		return admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Principal: string(who.Team)}
 	case exists: // staff of one hunt
 		return admission.Holder{Tenant: h.Tenant(), Hunt: h.ID, Principal: who.Token}
-	case who.IsCreator():
+	case who.OfOwner():
 		return admission.Holder{Tenant: catalog.OwnerTenant(who.Owner), Principal: who.Token}
 	}
 	return admission.Holder{Tenant: compiled.OrganizerTenant(who.Token), Hunt: s.ref.ID, Principal: who.Token}

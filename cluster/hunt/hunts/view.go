@@ -205,20 +205,22 @@ func (s *Service) candidates(session *access.Session, st *controller.State, sel 
 		return compiled.InOrder(st, st.HuntsOwnedBy(sel.Owner, ""), order, after)
 	case who.IsCreator():
 		return session.CreatorHunts(st, order, after)
+	case who.OfOwner():
+		return compiled.InOrder(st, st.HuntsOwnedBy(who.Owner, ""), order, after)
 	case who == nil:
 		return s.huntCache.PublicHunts(st, order, after, "")
 	case who.Hunt.ID != "":
 		return s.huntCache.PublicHunts(st, order, after, who.Hunt.ID)
 	}
 
-	// An admin, or an organizer of all hunts.
+	// An admin, or an organizer or reader of all hunts.
 	if order == compiled.NewestFirst {
 		return st.HuntsBefore(after.Incarnation)
 	}
 	return st.HuntsAfter(after.ID)
 }
 
-// view returns a hunt as a reader may see it. Only organizers get the reason, the finish clue, the pauses, and the
+// view returns a hunt as the caller may see it. Only organizers and readers get the finish clue, the pauses, and the
 // rounds that are locked at the start.
 func (s *Service) view(session *access.Session, entry *catalog.Hunt, sum *compiled.Summary) View {
 	v := s.newView(entry, sum, sum.Overview)
@@ -230,11 +232,14 @@ func (s *Service) view(session *access.Session, entry *catalog.Hunt, sum *compil
 	v.FreezeAt = freeze.From
 	v.Frozen = freeze.At(s.meta.Now()).Frozen
 
+	who := session.WhoIn(entry.ID)
+	if who.Can(permission.Organize, entry.ID, "") {
+		v.Reason = entry.Reason
+	}
 	switch {
-	case session.WhoIn(entry.ID).Can(permission.Organize, entry.ID, ""):
+	case who.Can(permission.Results, entry.ID, ""):
 		v.LostAt = s.meta.State().LostAt(entry)
 		v.Owner = entry.Owner
-		v.Reason = entry.Reason
 		v.FinishClue = sum.Finish
 		v.RunName = sum.NameOfRun
 		v.Pauses = show.List(entry.Pauses, showPause)

@@ -194,7 +194,7 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 	if err := checkCategory(session.Hunt().Document, q.Category); err != nil {
 		return nil, err
 	}
-	if q.Consistency == engine.Strong && session.Organizes() {
+	if q.Consistency == engine.Strong && session.SeesResults() {
 		return s.uncachedPage(ctx, session, q)
 	}
 
@@ -365,7 +365,7 @@ type Ranks struct {
 func (s *Service) Rank(
 	ctx context.Context, session *access.Session, t *view.Team, values *Values, c engine.Consistency,
 ) (Ranks, error) {
-	if err := session.RequireTeam(permission.Team); err != nil {
+	if err := session.RequireTeam(permission.TeamResults); err != nil {
 		return Ranks{}, err
 	}
 	if !t.Listed || !session.SeesRanks() {
@@ -388,7 +388,7 @@ func (s *Service) Rank(
 func (s *Service) readRanks(
 	ctx context.Context, session *access.Session, t *view.Team, values *Values, c engine.Consistency,
 ) (overall, division int, err error) {
-	if !session.Organizes() || t.Division != "" {
+	if !session.SeesResults() || t.Division != "" {
 		b, _, err := s.cachedBoard(ctx, session, boardKey{}, c)
 		if err != nil {
 			return 0, 0, err
@@ -396,7 +396,7 @@ func (s *Service) readRanks(
 		overall, division = b.ranks(t)
 	}
 
-	if session.Organizes() {
+	if session.SeesResults() {
 		var age engine.Staleness
 		overall, age, err = ReadRank(ctx, s.engine, values.Scope(session.Ref()), view.Place{Key: t.Rank, Team: t.ID}, c)
 		session.Observe(age)

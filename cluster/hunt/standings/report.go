@@ -35,6 +35,9 @@ type Report struct {
 // Each partition sums its own teams, in bounded steps between which it applies entries. Only the sums and the listed
 // rows reach this node.
 func (s *Service) Report(ctx context.Context, session *access.Session, limit int) (*Report, error) {
+	if err := session.Require(permission.Organize); err != nil {
+		return nil, err
+	}
 	scope, err := s.reportScope(ctx, session)
 	if err != nil {
 		return nil, err
@@ -99,7 +102,7 @@ func (s *Service) ReadOutcomes(
 
 // reportScope checks the caller's role, and returns a scope with the clues' current values.
 func (s *Service) reportScope(ctx context.Context, session *access.Session) (view.Scope, error) {
-	if err := session.Require(permission.Organize); err != nil {
+	if err := session.Require(permission.Results); err != nil {
 		return view.Scope{}, err
 	}
 

@@ -45,11 +45,11 @@ type Result struct {
 
 // Results returns every team of a selection, with its rank in the selection: those of the leaderboard in its order, and
 // then the others by id. A freeze does not apply. fileMemory returns the bytes that the caller needs to write so many
-// teams, which are reserved too. ctx needs no deadline. It needs permission.Organize.
+// teams, which are reserved too. ctx needs no deadline. It needs permission.Results.
 func (s *Service) Results(
 	ctx context.Context, session *access.Session, of Selection, fileMemory func(teams int) int,
 ) ([]Result, error) {
-	if err := session.Require(permission.Organize); err != nil {
+	if err := session.Require(permission.Results); err != nil {
 		return nil, err
 	}
 	if err := checkCategory(session.Hunt().Document, of.Category); err != nil {
@@ -184,11 +184,11 @@ type Scan struct {
 
 // ReadPlay calls each for the teams in their order, except for those that have been deleted since. It holds one
 // chunk of teams at a time, so they are not read at one instant. Play.Scans is set only on request, because it
-// takes a query for each team that has not finished. ctx needs no deadline. It needs permission.Organize.
+// takes a query for each team that has not finished. ctx needs no deadline. It needs permission.Results.
 func (s *Service) ReadPlay(
 	ctx context.Context, session *access.Session, teams []Result, scans bool, each func(*Play) error,
 ) error {
-	if err := session.Require(permission.Organize); err != nil {
+	if err := session.Require(permission.Results); err != nil {
 		return err
 	}
 	if err := checkResultCells(session, len(teams)); err != nil {

@@ -20,9 +20,9 @@ type Stats struct {
 	Values map[fsm.ClueID]int64
 }
 
-// Stats returns the hunt's counters. It needs permission.Organize.
+// Stats returns the hunt's counters. It needs permission.Results.
 func (s *Service) Stats(ctx context.Context, session *access.Session, c engine.Consistency) (*Stats, error) {
-	if err := session.Require(permission.Organize); err != nil {
+	if err := session.Require(permission.Results); err != nil {
 		return nil, err
 	}
 

@@ -265,7 +265,7 @@ func (c *ValueCache) WithCounts(
 		return nil, err
 	}
 	cutoff := session.Visibility().Cutoff
-	if cons == engine.Strong && session.Organizes() {
+	if cons == engine.Strong && session.SeesResults() {
 		return c.read(ctx, session.Hunt(), cutoff, cons)
 	}
 	return c.Shared(ctx, session.Hunt(), cutoff, cons)

@@ -32,14 +32,21 @@ const (
 func (s *Service) Get(
 	ctx context.Context, session *access.Session, c engine.Consistency,
 ) (*view.Team, *standings.Values, error) {
-	return s.readCurrent(ctx, session, c, Read)
+	return s.readCurrent(ctx, session, permission.Team, c, Read)
+}
+
+// GetResult is Get for a caller that passes the team only to Show. It needs permission.TeamResults.
+func (s *Service) GetResult(
+	ctx context.Context, session *access.Session, c engine.Consistency,
+) (*view.Team, *standings.Values, error) {
+	return s.readCurrent(ctx, session, permission.TeamResults, c, Read)
 }
 
 // GetCheckpoint is a linearizable Get that also returns the team's state for offline play.
 func (s *Service) GetCheckpoint(
 	ctx context.Context, session *access.Session,
 ) (checkpoint *game.Checkpoint, values *standings.Values, err error) {
-	_, values, err = s.readCurrent(ctx, session, engine.Default, func(
+	_, values, err = s.readCurrent(ctx, session, permission.Team, engine.Default, func(
 		ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency,
 	) (*view.Team, engine.Staleness, error) {
 		scope.Now = s.meta.Now()
@@ -62,7 +69,7 @@ func (s *Service) GetTail(
 	want.WithTeam = true
 	want.AsTeam = !session.Organizes()
 
-	_, values, err = s.readCurrent(ctx, session, engine.Default, func(
+	_, values, err = s.readCurrent(ctx, session, permission.Team, engine.Default, func(
 		ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency,
 	) (*view.Team, engine.Staleness, error) {
 		scope.Now = s.meta.Now()
@@ -106,9 +113,9 @@ type readFunc func(
 // partition or this node's catalog may lag, and a change by time may be due, so it may call read several times. It
 // returns the result of the last call that succeeded.
 func (s *Service) readCurrent(
-	ctx context.Context, session *access.Session, c engine.Consistency, read readFunc,
+	ctx context.Context, session *access.Session, need permission.Level, c engine.Consistency, read readFunc,
 ) (*view.Team, *standings.Values, error) {
-	if err := session.RequireTeam(permission.Team); err != nil {
+	if err := session.RequireTeam(need); err != nil {
 		return nil, nil, err
 	}
 
@@ -229,11 +236,11 @@ func Read(
 // MaxSearch is the length of the longest text that List searches for, in bytes.
 const MaxSearch = 256
 
-// List returns a page of the teams; see ReadAll. It needs permission.Organize.
+// List returns a page of the teams; see ReadAll. It needs permission.Results.
 func (s *Service) List(
 	ctx context.Context, session *access.Session, text string, after fsm.TeamID, limit int, c engine.Consistency,
 ) ([]view.Team, error) {
-	if err := session.Require(permission.Organize); err != nil {
+	if err := session.Require(permission.Results); err != nil {
 		return nil, err
 	}
 	if len(text) > MaxSearch {
@@ -274,11 +281,11 @@ func ReadAll(
 	})
 }
 
-// Timeline returns a page of the team's events; see ReadTimeline. It needs permission.Team.
+// Timeline returns a page of the team's events; see ReadTimeline. It needs permission.TeamResults.
 func (s *Service) Timeline(
 	ctx context.Context, session *access.Session, after uint32, limit int, c engine.Consistency,
 ) ([]view.Entry, error) {
-	if err := session.RequireTeam(permission.Team); err != nil {
+	if err := session.RequireTeam(permission.TeamResults); err != nil {
 		return nil, err
 	}
 	scope, err := s.values.Scope(ctx, session, c)
@@ -286,7 +293,7 @@ func (s *Service) Timeline(
 		return nil, err
 	}
 	scope.Now = s.meta.Now()
-	query := view.ListTimeline{Team: session.Team(), After: after, Limit: limit, AsTeam: !session.Organizes()}
+	query := view.ListTimeline{Team: session.Team(), After: after, Limit: limit, AsTeam: !session.SeesResults()}
 	entries, age, err := ReadTimeline(ctx, s.engine, scope, query, c)
 	session.Observe(age)
 	return entries, err

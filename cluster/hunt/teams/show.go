@@ -82,8 +82,9 @@ func (s *Service) ShowClues(
 	return show.Show(hunt, t, viewer(session), show.Full, now), nil
 }
 
+// viewer takes a reader for an organizer, so that it sees the verdicts of a test. show.Team.ForReader limits the rest.
 func viewer(session *access.Session) show.Viewer {
-	if session.Organizes() {
+	if session.SeesResults() {
 		return show.Organizer
 	}
 	return show.Player

@@ -9,14 +9,18 @@ import (
 	"cairn/fsm/controller/internal/valid"
 )
 
-// Token is an admin, organizer, creator, judge, display or join token. The secret is not stored.
+// RoleReader is the role of a token that reads the results of one hunt, of one owner's hunts, or of all hunts. It needs
+// feature level 7.
+const RoleReader = "reader"
+
+// Token is an admin, organizer, creator, reader, judge, display or join token. The secret is not stored.
 type Token struct {
 	ID   string `cbor:"1,keyasint,omitempty"`
-	Role string `cbor:"2,keyasint,omitempty"` // admin, organizer, creator, judge, display, join
-	// Hunt is the scope of an organizer, judge or display token; empty means all hunts.
+	Role string `cbor:"2,keyasint,omitempty"` // admin, organizer, creator, reader, judge, display, join
+	// Hunt is the scope of an organizer, reader, judge or display token; empty means all hunts.
 	Hunt    fsm.HuntID `cbor:"3,keyasint,omitempty"`
-	Name    string     `cbor:"4,keyasint,omitempty"` // of a judge, display, invited organizer or account
-	Hash    [32]byte   `cbor:"5,keyasint,omitzero"`  // SHA-256 of the whole token string
+	Name    string     `cbor:"4,keyasint,omitempty"`
+	Hash    [32]byte   `cbor:"5,keyasint,omitzero"` // SHA-256 of the whole token string
 	Created fsm.Time   `cbor:"6,keyasint,omitempty"`
 	Expires fsm.Time   `cbor:"7,keyasint,omitempty"`  // zero means never
 	Uses    uint32     `cbor:"8,keyasint,omitempty"`  // remaining uses, if Limited
@@ -29,7 +33,8 @@ type Token struct {
 	Accepted fsm.Time `cbor:"13,keyasint,omitempty"` // zero until the invitation is accepted
 	// Account identifies a person at an identity provider. Such a token has no secret, only sessions.
 	Account string `cbor:"14,keyasint,omitempty"`
-	// Owner is the owner that a creator's token signs in as, or the owner of Hunt. It is empty for the admin.
+	// Owner is the owner that a creator's token signs in as, the owner whose hunts a reader reads, or the owner of Hunt.
+	// It is empty for the admin.
 	Owner string `cbor:"150,keyasint,omitempty"`
 }
 
@@ -49,18 +54,17 @@ func (k Token) Format(s fmt.State, _ rune) {
 
 // validate checks a new token.
 func (k *Token) validate() *fsm.Error {
-	scopedRole := k.Role == "organizer" || Delegated(k.Role)
+	scopedRole := k.Role == "organizer" || k.Role == RoleReader || Delegated(k.Role)
 	switch {
 	case !valid.Name(k.ID):
 		return fsm.Errorf(fsm.Invalid, "token id %.80q must be 1 to %d letters, digits, - or _", k.ID, valid.MaxName)
 	case k.Role == RoleCreator && k.Owner == "",
-		!slices.Contains([]string{"admin", "organizer", RoleCreator, "judge", "display", roleJoin}, k.Role):
-		return fsm.Errorf(fsm.Invalid, "the token role must be admin, organizer, judge, display or join, not %.80q",
-			k.Role)
+		!slices.Contains([]string{"admin", "organizer", RoleCreator, RoleReader, "judge", "display", roleJoin}, k.Role):
+		return fsm.Errorf(fsm.Invalid, "%.80q is not the role of a token", k.Role)
 	case Delegated(k.Role) && k.Hunt == "":
 		return fsm.Errorf(fsm.Invalid, "a %s token must be scoped to a hunt", k.Role)
-	case k.Owner != "" && k.Role != RoleCreator && k.Hunt == "":
-		return fsm.Errorf(fsm.Invalid, "only a creator's token, or that of one hunt, can have an owner")
+	case k.Owner != "" && k.Role != RoleCreator && k.Role != RoleReader && k.Hunt == "":
+		return fsm.Errorf(fsm.Invalid, "only the token of a creator, of a reader or of one hunt can have an owner")
 	case k.Invited() && k.Role != RoleCreator && (k.Hunt == "" || k.Name == "" || k.Role == "display"):
 		return fsm.Errorf(fsm.Invalid, "an invitation must name an organizer or judge of one hunt")
 	case k.Creator != "" && !k.Dependent():
@@ -70,8 +74,7 @@ func (k *Token) validate() *fsm.Error {
 	case len(k.Name) > MaxTokenName:
 		return fsm.Errorf(fsm.Invalid, "a token's name can have at most %d bytes", MaxTokenName)
 	case k.Hunt != "" && (!scopedRole || !fsm.ValidID(string(k.Hunt))):
-		return fsm.Errorf(fsm.Invalid,
-			"only an organizer, judge or display token can be scoped to a hunt, and %.80q must be a valid id", k.Hunt)
+		return fsm.Errorf(fsm.Invalid, "a token of the role %s cannot be scoped to the hunt %.80q", k.Role, k.Hunt)
 	case k.Hash == [32]byte{}:
 		return fsm.Errorf(fsm.Invalid, "token %s has no hash", k.ID)
 	case k.Limited != (k.Uses > 0), k.Limited && k.Role != roleJoin:

@@ -50,7 +50,7 @@ func (c *Cluster) Authenticate(ctx context.Context, token string) (*access.Princ
 	}
 	return &access.Principal{
 		Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}, Expires: t.Expires, Token: t.ID, Name: t.Name,
-		KeyHash: session.keyHash, Owner: t.Owner,
+		KeyHash: session.keyHash, Owner: t.Owner, Invited: t.Invited(),
 	}, nil
 }
 
@@ -60,9 +60,7 @@ func (c *Cluster) AuthenticateStale(ctx context.Context, token string) (*access.
 }
 
 // CreateToken implements httpapi.Tokens.
-func (c *Cluster) CreateToken(
-	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
-) (catalog.Token, string, error) {
+func (c *Cluster) CreateToken(ctx context.Context, act audit.Act, in auth.NewToken) (catalog.Token, string, error) {
 	if err := c.Begin(ctx, "CreateToken"); err != nil {
 		return catalog.Token{}, "", err
 	}
@@ -72,40 +70,27 @@ func (c *Cluster) CreateToken(
 	defer c.mu.Unlock()
 	n := len(c.tokens)
 	t := catalog.Token{
-		ID: fmt.Sprintf("tk-%04d", n), Role: role, Hunt: hunt, Created: c.Now(), Uses: uses, Limited: uses > 0,
+		ID: fmt.Sprintf("tk-%04d", n), Role: in.Role, Name: in.Name, Hunt: in.Hunt, Owner: in.Owner, Created: c.Now(),
+		Uses: in.Uses, Limited: in.Uses > 0,
 	}
-	if role == "join" && ttl == 0 {
-		ttl = 24 * time.Hour
+	if in.Role == "join" && in.TTL == 0 {
+		in.TTL = 24 * time.Hour
 	}
-	if ttl > 0 {
-		t.Expires = c.Now() + fsm.Time(ttl.Microseconds())
+	if in.TTL > 0 {
+		t.Expires = c.Now() + fsm.Time(in.TTL.Microseconds())
 	}
 
-	secret := fmt.Sprintf("cairn_%c_%04d", role[0], n)
+	secret := fmt.Sprintf("cairn_%c_%04d", in.Role[0], n)
 	c.tokens[secret] = t
 	c.register(t)
 	return t, secret, c.Record(ctx, act, "token.create")
-}
-
-// CreateDelegated implements httpapi.Tokens.
-func (c *Cluster) CreateDelegated(
-	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
-) (catalog.Token, string, error) {
-	t, secret, err := c.CreateToken(ctx, act, role, hunt, ttl, 0)
-	if err == nil {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		t.Name = name
-		c.tokens[secret] = t
-	}
-	return t, secret, err
 }
 
 // Invite implements httpapi.Tokens. The secret is the id of the token with the prefix cairn_i_.
 func (c *Cluster) Invite(
 	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
 ) (catalog.Token, string, error) {
-	t, secret, err := c.CreateDelegated(ctx, act, role, hunt, name, 0)
+	t, secret, err := c.CreateToken(ctx, act, auth.NewToken{Role: role, Hunt: hunt, Name: name})
 	if err != nil {
 		return t, "", err
 	}
@@ -276,7 +261,8 @@ func (c *Cluster) CreateSession(_ context.Context, id string, keyHash [32]byte) 
 
 // SignIn implements httpapi.Tokens, without invitations, and with a new token each time.
 func (c *Cluster) SignIn(ctx context.Context, in auth.SignIn) (string, []fsm.HuntID, error) {
-	t, _, err := c.CreateDelegated(ctx, audit.Act{}, in.Role, "", in.Name, auth.AccountSessionLifetime)
+	t, _, err := c.CreateToken(ctx, audit.Act{},
+		auth.NewToken{Role: in.Role, Name: in.Name, TTL: auth.AccountSessionLifetime})
 	if err != nil {
 		return "", nil, err
 	}

@@ -254,7 +254,9 @@ func (e *exam) mark() {
 // useEveryRoute sends the sample request of each operation that admits a team. A new operation is thus included, or
 // fails the test until its sample has values here.
 func (e *exam) useEveryRoute(except ...string) {
-	staffOnly := []permission.Level{permission.Admin, permission.Judge, permission.Organize, permission.Create}
+	staffOnly := []permission.Level{
+		permission.Admin, permission.Judge, permission.Organize, permission.Results, permission.Create,
+	}
 	except = append(except, "streamEvents", "openSocket") // see noteStreams
 	for _, op := range rest.Operations() {
 		isForTeams := !slices.Contains(staffOnly, op.Access) && strings.HasPrefix(op.Path, "/v1/")

@@ -124,7 +124,7 @@ var auditedPath = regexp.MustCompile(
 // The columns that organize the maze, and those that belong to it.
 var (
 	organizers = []string{"org", "orgall", "admin", "owner"}
-	insiders   = append([]string{"own", "peer", "judge", "display"}, organizers...)
+	insiders   = append([]string{"own", "peer", "judge", "display", "reader", "ownerreader"}, organizers...)
 )
 
 func (t *trial) checkSecrets(r row, column string, a response) {
@@ -132,7 +132,7 @@ func (t *trial) checkSecrets(r row, column string, a response) {
 	if !slices.Contains(organizers, column) {
 		secrets = append(secrets, `"heart"`, "minotaur", mediaID("locked"), mediaID("solution"), `"The secret"`)
 	}
-	if !slices.Contains(insiders, column) || column == "display" {
+	if !slices.Contains(insiders, column) || column == "display" || strings.HasSuffix(column, "reader") {
 		secrets = append(secrets, mediaID("prompt"), "Which way?")
 	}
 	if !slices.Contains(insiders, column) && !t.public {
@@ -150,6 +150,7 @@ func (t *trial) checkRole(r row, column string) {
 	// Open registration invites anyone who has the hunt's id, and shows its title.
 	invited := r.String() == "POST /v1/hunts/maze/teams" || r.String() == "GET /v1/hunts/maze" ||
 		strings.HasPrefix(r.path, "/h/") || strings.HasPrefix(r.path, "/admin/")
+	invited = invited && (r.reads() || !strings.HasSuffix(column, "reader"))
 	hidden := !t.public && !slices.Contains(insiders, column) && strings.Contains(r.path, "/maze") && !invited
 	for name, via := range map[string]carrier{"bearer token": bearer, "cookie": t.cookies} {
 		if name == "cookie" && r.path == "/metrics" { // it takes only bearer tokens

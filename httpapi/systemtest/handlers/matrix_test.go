@@ -50,6 +50,10 @@ func parseMatrix(t testing.TB) (columns []string, rows []row) {
 			r.want["display"] = "f"
 		}
 
+		for column, reads := range map[string]bool{"reader": true, "ownerreader": true, "otherreader": false} {
+			r.want[column] = r.wantForReader(reads)
+		}
+
 		r.want["owner"] = r.want["org"]
 		r.want["otherowner"] = r.want["otherorg"]
 		if strings.Contains(r.path, "/lake") { // otherorg organizes it
@@ -58,7 +62,20 @@ func parseMatrix(t testing.TB) (columns []string, rows []row) {
 		maps.Copy(r.want, creatorRows[r.String()])
 		rows = append(rows, r)
 	}
-	return append(columns, "display", "owner", "otherowner"), rows
+	return append(columns, "display", "owner", "otherowner", "reader", "ownerreader", "otherreader"), rows
+}
+
+// wantForReader returns the letter for a reader of the maze, or for one that reads no hunt of the world.
+func (r row) wantForReader(readsMaze bool) string {
+	switch {
+	case r.open():
+		return r.want["none"]
+	case !slices.Contains(readerRows, r.String()):
+		return "f"
+	case readsMaze:
+		return r.want["org"]
+	}
+	return r.want["other"]
 }
 
 // TestEveryRouteHasARow compares the matrix with the router.

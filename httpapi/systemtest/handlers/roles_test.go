@@ -288,6 +288,34 @@ var displayRows = []string{
 	"GET /v1/whoami",
 }
 
+// readerRows are the rows that a reader's token allows. There, "reader" and "ownerreader", which read the maze and its
+// owner's hunts, equal the organizer of the maze, and "otherreader" is a stranger. Every other row that reads a token
+// is f.
+var readerRows = []string{
+	"GET /v1/hunts",
+	"GET /v1/hunts/maze",
+	"GET /v1/hunts/secret",
+	"GET /v1/hunts/nowhere",
+	"GET /v1/hunts/maze/leaderboard",
+	"GET /v1/hunts/maze/leaderboard?consistency=strong",
+	"GET /v1/hunts/secret/leaderboard",
+	"GET /v1/hunts/maze/leaderboard/ctftime",
+	"GET /v1/hunts/secret/leaderboard/ctftime",
+	"GET /v1/hunts/maze/leaderboard/history",
+	"GET /v1/hunts/secret/leaderboard/history",
+	"GET /v1/hunts/maze/stats",
+	"GET /v1/hunts/maze/teams",
+	"GET /v1/hunts/maze/teams/red",
+	"GET /v1/hunts/maze/teams/ghost",
+	"GET /v1/hunts/maze/teams/red/timeline",
+	"GET /v1/hunts/maze/results",
+	"GET /v1/hunts/maze/results?format=report",
+	"GET /v1/hunts/maze/results?format=clues",
+	"GET /v1/hunts/maze/results?format=iof",
+	"GET /v1/whoami",
+	"GET /v1/routing",
+}
+
 // creatorRows are the exceptions for the two creators. Otherwise "owner", who owns the maze, equals the organizer of
 // the maze, and "otherowner" is a stranger to every hunt.
 var creatorRows = map[string]map[string]string{

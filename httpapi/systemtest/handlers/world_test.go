@@ -70,6 +70,9 @@ func newMatrixWorld(t testing.TB, public bool) *world {
 	w.tokens["otherowner"] = s.creator(t, "Bo").Secret
 	s.must(t, nil, "PATCH", "/v1/owners/ow-1", apitest.Admin, `{"quota":{"interactive":true,"webhooks":true}}`)
 	s.must(t, nil, "POST", "/v1/hunts/maze/transfer", apitest.Admin, `{"owner":"ow-1"}`)
+	w.tokens["reader"] = s.reader(t, `"hunt":"maze"`)
+	w.tokens["ownerreader"] = s.reader(t, `"owner":"ow-1"`)
+	w.tokens["otherreader"] = s.reader(t, `"owner":"ow-2"`)
 	return w
 }
 

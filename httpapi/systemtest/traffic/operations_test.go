@@ -192,7 +192,9 @@ func lastPhoto(p *phone) rest.SharedPhotoParams {
 // forPlayers reports whether a phone or the big screen can use an endpoint of a hunt. A new level of access counts
 // as such.
 func forPlayers(op *rest.Operation) bool {
-	staff := []permission.Level{permission.Admin, permission.Create, permission.Organize, permission.Judge}
+	staff := []permission.Level{
+		permission.Admin, permission.Create, permission.Organize, permission.Results, permission.Judge,
+	}
 	return strings.Contains(op.Path, "{hunt}") && (op.BigScreen || !slices.Contains(staff, op.Access))
 }
 

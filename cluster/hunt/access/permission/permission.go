@@ -38,4 +38,8 @@ const (
 	Organize
 	// Create admits any organizer or creator; creating a hunt also checks the hunt's id.
 	Create
+	// Results admits the hunt's organizers and readers.
+	Results
+	// TeamResults is Results, but also admits the team itself.
+	TeamResults
 )

@@ -24,7 +24,7 @@ func tokenCommand(a *command.App) *cobra.Command {
 
 func tokenCreate(a *command.App) *cobra.Command {
 	var in rest.NewToken
-	var hunt, name string
+	var hunt string
 	var ttl time.Duration
 	var cmd *cobra.Command
 	cmd = &cobra.Command{
@@ -34,20 +34,17 @@ func tokenCreate(a *command.App) *cobra.Command {
   cairn token create --role judge --hunt lighthouse --name Ada    # organizers can do this
   cairn token create --role display --hunt lighthouse             # and this, for a big screen
   cairn token create --role creator --name "Ms. Rivera"
+  cairn token create --role reader --name Warehouse
   cairn token create --role join --uses 3
   TOKEN=$(cairn token create --role admin -o json | jq -r .token)
   sudo cairn token create --role admin --data /var/lib/cairn    # when all admin tokens are lost`,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			switch ofHunt := in.Role == "judge" || in.Role == "display"; {
-			case in.Role == "creator":
-				in.Name = name
-			case !ofHunt && !slices.Contains([]string{"admin", "organizer", "join"}, in.Role):
-				return command.Usagef("--role %q must be admin, organizer, creator, judge, display or join; "+
+			case !ofHunt && !slices.Contains([]string{"admin", "organizer", "creator", "reader", "join"}, in.Role):
+				return command.Usagef("--role %q must be admin, organizer, creator, reader, judge, display or join; "+
 					"team tokens come from \"cairn team add\"", in.Role)
-			case ofHunt && (hunt == "" || in.Uses != 0), !ofHunt && name != "":
-				return command.Usagef(
-					"--role judge and --role display need --hunt and take no --uses; only they and creators take --name",
-				)
+			case ofHunt && (hunt == "" || in.Uses != 0):
+				return command.Usagef("--role judge and --role display need --hunt and take no --uses")
 			}
 			if ttl <= 0 && cmd.Flags().Changed("ttl") {
 				return command.Usagef(
@@ -59,7 +56,7 @@ func tokenCreate(a *command.App) *cobra.Command {
 				in.TTL = ttl.String()
 			}
 			in.Hunt = fsm.HuntID(hunt)
-			made, err := createToken(ctx, c, in, name)
+			made, err := createToken(ctx, c, in)
 			if err != nil {
 				return err
 			}
@@ -76,10 +73,11 @@ func tokenCreate(a *command.App) *cobra.Command {
 	}
 
 	f := cmd.Flags()
-	f.StringVar(&in.Role, "role", "", "`ROLE`: admin, organizer, creator, judge, display or join")
-	f.StringVar(&hunt, "hunt", "", "limit an organizer, judge or display to this `HUNT`")
-	f.StringVar(&name, "name", "", "`NAME` of a creator, judge or display, which other staff see")
-	f.StringVar(&in.Owner, "owner", "", "`ID` of the existing owner that a creator's token is for (default: a new one)")
+	f.StringVar(&in.Role, "role", "", "`ROLE`: admin, organizer, creator, reader, judge, display or join")
+	f.StringVar(&hunt, "hunt", "", "limit an organizer, reader, judge or display to this `HUNT`")
+	f.StringVar(&in.Name, "name", "", "`NAME` of who or what has the token, which other staff see")
+	f.StringVar(&in.Owner, "owner", "",
+		"limit a reader to the hunts of the owner with this `ID`, or sign a creator in as it (default: a new one)")
 	f.DurationVar(&ttl, "ttl", 0, "time until it expires (default: never; join: 24h)")
 	f.Uint32Var(&in.Uses, "uses", 0, "number of nodes that can join with the token (default: unlimited)")
 	f.StringVar(&a.Data.Path,
@@ -90,14 +88,14 @@ func tokenCreate(a *command.App) *cobra.Command {
 }
 
 // createToken creates a judge or display token through its hunt, which needs no admin.
-func createToken(ctx context.Context, c *client.Client, in rest.NewToken, name string) (*rest.TokenCreated, error) {
+func createToken(ctx context.Context, c *client.Client, in rest.NewToken) (*rest.TokenCreated, error) {
 	if in.Role == "judge" {
 		return client.Call(ctx, c, rest.CreateJudge, rest.HuntPath{Hunt: in.Hunt},
-			rest.NewHuntToken{Name: cmp.Or(name, "Judge"), TTL: in.TTL})
+			rest.NewHuntToken{Name: cmp.Or(in.Name, "Judge"), TTL: in.TTL})
 	}
 	if in.Role == "display" {
 		return client.Call(ctx, c, rest.CreateDisplay, rest.HuntPath{Hunt: in.Hunt},
-			rest.NewHuntToken{Name: cmp.Or(name, "Display"), TTL: in.TTL})
+			rest.NewHuntToken{Name: cmp.Or(in.Name, "Display"), TTL: in.TTL})
 	}
 	return client.Call(ctx, c, rest.CreateToken, nil, in)
 }
@@ -169,7 +167,7 @@ func tokenList(a *command.App) *cobra.Command {
 	var scope tokenScope
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List the admin, organizer, creator, judge, display and join tokens",
+		Short: "List the tokens of staff and of joining nodes",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			tokens, body, err := listTokens(ctx, c, scope)
 			if err != nil {

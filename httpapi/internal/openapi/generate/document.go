@@ -348,7 +348,7 @@ func tagOf(op *rest.Operation) string {
 			return t.name
 		}
 	}
-	if op.Access == permission.Team || op.Access == permission.Play {
+	if op.Access == permission.Team || op.Access == permission.TeamResults || op.Access == permission.Play {
 		return "Play"
 	}
 	return "Other"

@@ -77,6 +77,9 @@ var accessText = [...]string{
 	permission.Admin:    "Admins.",
 	permission.Member:   "The hunt's teams and organizers.",
 	permission.Judge:    "The hunt's judges and organizers.",
+
+	permission.Results:     "Organizers.",
+	permission.TeamResults: "The team itself, and organizers.",
 }
 
 // describeAccess returns who may use an operation, in words and as security requirements.
@@ -85,13 +88,18 @@ func describeAccess(op *rest.Operation) (string, []map[string][]string) {
 	if op == rest.GetMetrics.Operation { // its handler authorizes
 		return "Admins, the node's own machine, and anyone on the port of `--admin`.", optional
 	}
+
+	text := accessText[op.Access]
+	if op.ForReaders {
+		text += " Readers too."
+	}
 	switch op.Access {
 	case permission.Open:
-		return accessText[op.Access], optional[:0]
+		return text, optional[:0]
 	case permission.List, permission.Read, permission.Preview, permission.Register:
-		return accessText[op.Access], optional
+		return text, optional
 	}
-	return accessText[op.Access], optional[1:]
+	return text, optional[1:]
 }
 
 func (g *generator) params(op *rest.Operation) (params []*huma.Param) {

@@ -57,9 +57,9 @@ async function readTokens(): Promise<Token[]> {
   }
 }
 
-function scopeOf({ role, hunt, uses_left }: Token): string {
+function scopeOf({ role, hunt, owner, uses_left }: Token): string {
   if (role === 'join') return uses_left === undefined ? text.uses.any : text.uses.left({ n: uses_left });
-  return hunt ?? (role === 'creator' ? text.ownHunts : text.allHunts);
+  return hunt ?? (owner ? text.ownHunts : text.allHunts);
 }
 
 export function Tokens({ nodes = [] }: { nodes?: Node[] }) {

@@ -24,7 +24,7 @@ export function useHunt(): Hunt {
 /** Returns what a user is in a hunt. In a hunt to which it was invited, a creator is like any other colleague. */
 export function staffIn(staff: Staff, hunt?: Hunt): Staff {
   if (staff.role !== 'creator' || !hunt || hunt.owner === staff.owner) return staff;
-  return { ...staff, role: hunt.document ? 'organizer' : 'judge', hunt: hunt.id, quota: undefined };
+  return { ...staff, role: hunt.document ? 'organizer' : 'judge', hunt: hunt.id, invited: true, quota: undefined };
 }
 
 /** Returns the signed-in user, with its role in the current hunt. Pages are mounted only while there is one. */

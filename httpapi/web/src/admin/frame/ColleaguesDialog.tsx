@@ -21,7 +21,7 @@ export function ColleaguesDialog({ onClose }: { onClose: () => void }) {
   const path = { hunt: useHunt().id };
   const staff = useStaff();
   // An organizer of one hunt who has a name was invited, and can neither pass that role on nor revoke it.
-  const roles: Role[] = staff.name && staff.hunt ? ['judge'] : ['organizer', 'judge'];
+  const roles: Role[] = staff.invited && staff.hunt ? ['judge'] : ['organizer', 'judge'];
   const [role, setRole] = useState(roles[0]!);
   const [sharesCodes, setSharesCodes] = useState(false);
   async function invite(name: string, key: string) {
