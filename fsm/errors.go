@@ -37,7 +37,29 @@ const (
 	ReasonStartClock     Reason = "start_clock"     // HuntNotOpen: the team must start its own clock first
 
 	ReasonUnconfirmedClues Reason = "unconfirmed_clues" // Conflict: an open hunt would have clues with the field review
+
+	// BudgetExceeded has these reasons if the limit is not the hunt's own budget.
+	ReasonQuota        Reason = "quota"         // an owner's quota
+	ReasonTokenHunts   Reason = "token_hunts"   // the number of hunts that an organizer's token has created
+	ReasonTokenStorage Reason = "token_storage" // what those hunts store
 )
+
+// reasonTitles has the titles of the reasons for which the title of their kind would be wrong.
+var reasonTitles = map[Reason]string{
+	ReasonQuota:        "The owner's quota is used up",
+	ReasonTokenHunts:   "The token's limit of hunts is reached",
+	ReasonTokenStorage: "The token's storage budget is used up",
+}
+
+// Title returns the title that replaces KindInfo.Title for an error with this reason, or "".
+func (r Reason) Title() string { return reasonTitles[r] }
+
+// OverLimit is Errorf for the kind BudgetExceeded, with a reason that names the limit.
+func OverLimit(reason Reason, format string, args ...any) *Error {
+	err := Errorf(BudgetExceeded, format, args...)
+	err.Reason = reason
+	return err
+}
 
 func (e *Error) Error() string { return e.Msg }
 

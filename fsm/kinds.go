@@ -75,7 +75,8 @@ var (
 	})
 	BudgetExceeded = DeclareKind(29, KindInfo{
 		Code: "budget_exceeded", Status: 409, Title: "The hunt's storage budget is used up",
-		Help: "The hunt has no room for this. Send it again once an admin has raised the storage budget.",
+		Help: "The hunt has no room for this. Send it again once an admin has raised the storage budget. With a " +
+			"reason, the title names another limit: an owner's quota, or that of an organizer's token.",
 	})
 )
 

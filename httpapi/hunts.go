@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -140,8 +141,18 @@ func getHunt(c *call, _ rest.HuntPath, _ rest.None) error {
 }
 
 func listHunts(c *call, p rest.HuntsParams, _ rest.None) (*rest.Hunts, error) {
-	sel := hunts.Selection{Search: p.Search, Owner: p.Owner, Limit: p.PageSize}
+	sel := hunts.Selection{
+		Search: p.Search,
+		State:  p.State,
+		Series: p.Series,
+		Meta:   p.Meta,
+		Owner:  p.Owner,
+		Limit:  p.PageSize,
+	}
 	l := listing{route: c.Route.Path, filter: p.Search}
+	if p.State != "" || p.Series != "" || p.Meta != "" { // without these, a token of version 2.1 stays valid
+		l.route += fmt.Sprintf("?%q%q%q", p.State, p.Series, p.Meta)
+	}
 	if p.Owner != "" {
 		l.route += "?owner=" + p.Owner
 	}

@@ -28,6 +28,12 @@ func forReader(response any) (_ any, allowed bool) {
 	case *rest.Timeline:
 		events := show.List(r.Events, (*rest.Event).ForReader)
 		return &rest.Timeline{Events: events, NextPageToken: r.NextPageToken}, true
+	case *rest.HuntTimeline:
+		page := *r
+		page.Events = show.List(r.Events, func(e *rest.TimelineEvent) rest.TimelineEvent {
+			return rest.TimelineEvent{ID: e.ID, Team: e.Team, Event: e.ForReader()}
+		})
+		return &page, true
 	case *rest.Hunt, *rest.Hunts: // the service adds a document only for organizers
 		return r, true
 	case *rest.Stats, *rest.WhoAmI, *rest.Routing:

@@ -41,6 +41,7 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 	c.Extend(archiveTimeout)
 	ctx := c.R.Context()
 	h := c.session.Hunt()
+	sheet.HidesTasks = !c.session.Organizes()
 
 	clues := 0 // that have cells
 	if format != "csv" {

@@ -5,6 +5,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/editor"
+	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -24,8 +25,14 @@ func createRun(c *call, _ rest.HuntPath, in rest.NewRun) (*rest.Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
-	run := editor.NewRun{ID: in.ID, Name: in.Name, StartsAt: startsAt, Key: c.key}
+	run := editor.NewRun{ID: in.ID, Name: in.Name, State: in.State, StartsAt: startsAt, Key: c.key}
 	run.OpenRegistration = in.OpenRegistration
+	if in.Meta != nil {
+		run.Meta = string(*in.Meta)
+		if err := input.CompactMeta(&run.Meta); err != nil {
+			return nil, err
+		}
+	}
 	return c.createFromHunt(func(ctx context.Context) (bool, error) {
 		return c.game.Archives.CreateRun(ctx, c.session, run)
 	})

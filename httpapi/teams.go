@@ -64,6 +64,9 @@ func createTeam(c *call, _ rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, e
 
 func newTeam(in *rest.NewTeam) (team teams.NewTeam, err error) {
 	team = teams.NewTeam{ID: in.ID, Name: in.Name, Division: in.Division, Position: in.Position}
+	if in.Meta != nil {
+		team.Meta = string(*in.Meta)
+	}
 	if team.Categories, err = categorySet(in.Categories); err != nil {
 		return team, err
 	}

@@ -242,7 +242,7 @@ func (k *hooks) NextWork(m *partition.Machine, ref fsm.HuntRef) fsm.Time {
 
 	next := now // after a panic, the hunt stays loaded
 	engine.Completes(k.log, ref.ID, func() {
-		if !leader.StorageUnrecorded(m, &entry) {
+		if !leader.StorageUnrecorded(st, m, &entry) {
 			next = game.NewReader(m, ref).NextWork(now, st.RetentionStart(ref.ID, now))
 		}
 	})

@@ -27,6 +27,9 @@ var gated = map[string][]string{
 	"the time of a deletion": {"game.registered.deletedAt"},
 	"the time of an import":  {"game.submitted.importedAt"},
 
+	"meta on a new team":                {"game.CreateTeam.Meta", "game.registered.meta"},
+	"a search for a run's name or meta": {"catalog.Listing.Labels"},
+
 	"a visitor that keeps its prize": {"game.tokenRotated.keepsToken"},
 	"keeping the date of an erasure": {
 		"catalog.Hunt.Returned", "catalog.Hunt.GraceEnded", "catalog.Hunt.Closed", "catalog.AdvanceHunt.Returned",

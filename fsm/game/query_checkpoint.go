@@ -146,6 +146,7 @@ func redactEvent(h *hunt, e event, removed removedParts) {
 	case *registered:
 		e.joinCode = ""
 		e.position = 0
+		e.meta = ""
 		if e.predecessor != nil {
 			e.predecessor.Retired = nil
 		}

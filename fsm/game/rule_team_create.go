@@ -60,6 +60,8 @@ type CreateTeam struct {
 	VisitDay view.Day `cbor:"50,keyasint,omitempty"`
 
 	Categories rules.CategorySet `cbor:"120,keyasint,omitempty"` // the hunt must have each
+
+	Meta string `cbor:"190,keyasint,omitempty" level:"7"` // a JSON object; not interpreted here
 }
 
 func (cmd *CreateTeam) validate() *fsm.Error {
@@ -77,7 +79,11 @@ func (cmd *CreateTeam) validate() *fsm.Error {
 	if err := checkOwnClock(cmd.StartsAt, cmd.TimeLimit); err != nil {
 		return err
 	}
-	return checkLengths(textLimit{"name", cmd.Name, rules.MaxName}, textLimit{"division", cmd.Division, rules.MaxName})
+	return checkLengths(
+		textLimit{"name", cmd.Name, rules.MaxName},
+		textLimit{"division", cmd.Division, rules.MaxName},
+		textLimit{"meta", cmd.Meta, rules.MaxMeta},
+	)
 }
 
 func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
@@ -122,6 +128,7 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		deletedAt:   deletedAt,
 		visitDay:    cmd.VisitDay,
 		categories:  cmd.Categories,
+		meta:        cmd.Meta,
 
 		// These three fields follow from the command, but are stored all the same. An archive may have teams that
 		// version 1.0 registered, for which they do not follow.
@@ -169,6 +176,8 @@ type registered struct {
 
 	// deletedAt is the time of the predecessor's tombstone. A client that follows the hunt may not have read it yet.
 	deletedAt fsm.Time `level:"7"`
+
+	meta string `level:"7"`
 }
 
 func (e *registered) code(c *wire.Codec) {
@@ -191,6 +200,7 @@ func (e *registered) code(c *wire.Codec) {
 	wire.Added(c, 4, &e.categories, codeCategories)
 	wire.Added(c, 5, &e.joined, wire.Bool)
 	wire.Added(c, 6, &e.deletedAt, wire.Signed)
+	wire.Added(c, 7, &e.meta, wire.String)
 }
 
 func codeCategories(c *wire.Codec, set *rules.CategorySet) {
@@ -211,6 +221,9 @@ func (e *registered) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	t.DivisionOnly = e.divisionOnly
 	h.SetCourse(t)
 	t.SetCategories(e.categories)
+	if e.meta != "" { // SetMeta allocates what most teams lack
+		t.SetMeta(e.meta)
+	}
 	t.Kind = e.kind
 	t.IgnoresDates = e.ignoresDates && e.kind == view.Test
 	t.Public = e.public
@@ -244,6 +257,7 @@ func (e *registered) fields(f *field.Walker) {
 	f.Label("division", &e.division, fsm.MaxID)
 	f.Visit("division_only", &e.divisionOnly)
 	f.Categories("categories", &e.categories)
+	field.Bounded(f, "meta", (*field.Meta)(&e.meta), rules.MaxMeta)
 	f.Count("position", &e.position)
 	f.Visit("self_registered", &e.public)
 	f.Visit("joined", &e.joined)

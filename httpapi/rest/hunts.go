@@ -23,8 +23,8 @@ var (
 	ListHunts = declare[HuntsParams, None, Hunts](Operation{
 		ID: "listHunts", Method: "GET", Path: "/v1/hunts", Access: permission.List,
 		Summary: "List the hunts visible to the token",
-		Doc: "One page of a search looks at no more than 10,000 hunts, so it can be empty and still have a " +
-			"next_page_token.",
+		Doc: "Filters are combined. One page looks at no more than 100,000 hunts, or 10,000 with a search, so it can " +
+			"be empty and still have a next_page_token.",
 		Localized:  true,
 		ForReaders: true,
 	})

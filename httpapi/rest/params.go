@@ -97,8 +97,16 @@ type Page struct {
 
 // HuntsParams are the parameters of ListHunts.
 type HuntsParams struct {
-	// Only hunts whose id or title contains this text, ignoring case.
+	// Only hunts whose id or title contains this text, ignoring case. For organizers and readers, the name of a run
+	// counts too.
 	Search string `query:"search"`
+	// Only hunts in this state.
+	State string `query:"state" enum:"draft,open,paused,closed"`
+	// Only the runs of this series, which has the id of its first run.
+	Series fsm.HuntID `query:"series"`
+	// KEY:VALUE. Only hunts that the caller organizes or reads, and whose meta has this string, number or boolean in
+	// that field.
+	Meta string `query:"meta"`
 	// Only the hunts of the owner with this id. It needs the role admin.
 	Owner string `query:"owner"`
 	// By id, which is the default, or first the hunt that was last created or restored.

@@ -1,6 +1,8 @@
 package rest
 
 import (
+	"encoding/json"
+
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -11,11 +13,11 @@ var (
 	CreateRun = declare[HuntPath, NewRun, Hunt](Operation{
 		ID: "createRun", Method: "POST", Path: huntPath + "/runs", Access: permission.Organize,
 		Summary: "Create the next run of a hunt",
-		Doc: "The run is a draft with the same clues, files and station codes, shifted times, and no teams. It " +
+		Doc: "The run has the same clues, files and station codes, shifted times, and no teams. It " +
 			"counts as a new hunt, so a token for one hunt cannot create it. A retry with the same " +
 			"`Idempotency-Key` copies the files that a failure left out.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
-		Statuses: createdOnce, Keyed: true, OptionalBody: true, Fresh: true,
+		Statuses: createdOnce, Keyed: true, OptionalBody: true, Fresh: true, MaxBody: MaxBody,
 	})
 	CreateCopy = declare[HuntPath, NewCopy, Hunt](Operation{
 		ID: "createCopy", Method: "POST", Path: huntPath + "/copies", Access: permission.Organize,
@@ -47,6 +49,11 @@ var (
 type NewRun struct {
 	ID   fsm.HuntID `json:"id,omitempty"`   // by default the first run's id with a number, as in city-2
 	Name string     `json:"name,omitempty"` // what organizers call the run, such as the name of a class
+	// State is the state in which the run begins. The default is draft.
+	State string `json:"state,omitempty" enum:"draft,open,paused,closed"`
+	// Meta is a JSON object of at most 4 KiB, such as the id of a booking. Only organizers and readers see it. The run
+	// does not inherit the hunt's.
+	Meta *json.RawMessage `json:"meta,omitempty"`
 	// StartsAt is the run's start, with which all other times move. A hunt without a start counts from when it was
 	// opened. By default, a start in the past moves to now.
 	StartsAt *fsm.Time `json:"starts_at,omitempty"`

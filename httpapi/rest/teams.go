@@ -19,7 +19,7 @@ var (
 		Errors: []fsm.Kind{
 			fsm.Conflict, fsm.KeyReused, fsm.HuntOver, fsm.HuntNotOpen, fsm.BudgetExceeded, game.NameTaken,
 		},
-		Statuses: createdOnce, Keyed: true, Confirmable: true,
+		Statuses: createdOnce, Keyed: true, Confirmable: true, MaxBody: MaxBody,
 		Sample: `{"name": "The Red Foxes"}`,
 	})
 	ImportTeams = declare[HuntPath, NewTeam, TeamLine](Operation{
@@ -139,6 +139,9 @@ type NewTeam struct {
 
 	StartsAt  *fsm.Time `json:"starts_at,omitempty"`  // replaces the hunt's start for this team; only organizers may set it
 	TimeLimit string    `json:"time_limit,omitempty"` // a duration that replaces the hunt's limit; only organizers may set it
+
+	// Meta is a JSON object of at most 4 KiB. Only organizers may set it, and only they and readers see it.
+	Meta *json.RawMessage `json:"meta,omitempty"`
 }
 
 // TeamCreated is the response to NewTeam and to a token rotation. Token and the join code are
@@ -168,7 +171,7 @@ type TeamPatch struct {
 	Kind     *string          `json:"kind,omitempty" enum:"normal,test,guest"`            // as at registration
 	Status   *string          `json:"status,omitempty" enum:"active,hidden,disqualified"` // a hidden team plays unranked, and a disqualified one cannot play
 	Division *string          `json:"division,omitempty"`                                 // an empty string removes it
-	Meta     *json.RawMessage `json:"meta,omitempty"`                                     // a JSON object that only organizers see
+	Meta     *json.RawMessage `json:"meta,omitempty"`                                     // a JSON object that only organizers and readers see
 	Reason   string           `json:"reason,omitempty"`                                   // shown in the team's timeline, unless the request sets meta and no status
 
 	// Categories replace all that the team has; an empty list removes them. At most 10 of the hunt's.

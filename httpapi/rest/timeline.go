@@ -7,11 +7,12 @@ import (
 
 // GetHuntTimeline follows the events of all teams.
 var GetHuntTimeline = declare[HuntTimelineParams, None, HuntTimeline](Operation{
-	ID: "getHuntTimeline", Method: "GET", Path: huntPath + "/timeline", Access: permission.Organize,
+	ID: "getHuntTimeline", Method: "GET", Path: huntPath + "/timeline", Access: permission.Results,
 	Summary: "Follow the events of all teams, with a token that can be kept",
 	Doc: "Each team's events are in order, and the freeze does not apply. Keep `next_page_token`: at any later " +
 		"time and on any node, it gives exactly the events that are new.",
-	Errors: []fsm.Kind{fsm.Conflict},
+	Errors:     []fsm.Kind{fsm.Conflict},
+	ForReaders: true,
 })
 
 // HuntTimelineParams are the parameters of GetHuntTimeline.

@@ -141,7 +141,7 @@ func TestRetryReturnsTheSameToken(t *testing.T) {
 		type create func(context.Context, *auth.Service) (catalog.Token, string, error)
 		for name, create := range map[string]create{
 			"screen": func(ctx context.Context, a *auth.Service) (catalog.Token, string, error) {
-				return a.CreateDelegated(ctx, noAct, auth.RoleDisplay, s.hunt.ID, "Hall", 0)
+				return a.CreateToken(ctx, noAct, auth.NewToken{Role: auth.RoleDisplay, Hunt: s.hunt.ID, Name: "Hall"})
 			},
 			"invitation": func(ctx context.Context, a *auth.Service) (catalog.Token, string, error) {
 				return a.Invite(ctx, noAct, auth.RoleJudge, s.hunt.ID, "Ada", time.Hour)

@@ -20,6 +20,7 @@ import (
 	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
+	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
@@ -52,7 +53,7 @@ func CreateUnchecked(ctx context.Context, c *Cache, id fsm.HuntID, raw []byte) e
 		State:   "open",
 		Hash:    sha256.Sum256(sealed),
 		File:    catalog.FileSize{Stored: uint32(len(sealed)), Inflated: uint32(len(raw))},
-		Listing: ListingOf(c.cipher, &document.Document{ID: id, Public: true}, 0),
+		Listing: ListingOf(c.cipher, feature.Latest, &document.Document{ID: id, Public: true}, 0),
 	}
 	if err := c.documents.Stage(ctx, cmd, sealed); err != nil {
 		return err

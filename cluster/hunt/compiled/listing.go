@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm/controller/catalog"
+	"cairn/fsm/feature"
 )
 
 const (
@@ -22,16 +23,21 @@ func searchedTitle(title string) string {
 	return title[:min(len(title), maxSearchedTitle)]
 }
 
-// ListingOf returns the catalog.Listing of a document, in the form that Cache.Matches reads.
-func ListingOf(cipher *atrest.Cipher, doc *document.Document, codeHash uint32) catalog.Listing {
+// ListingOf returns the catalog.Listing of a document, for a cluster at a feature level. Cache.Matches and Cache.Labels
+// read it.
+func ListingOf(cipher *atrest.Cipher, level feature.Level, doc *document.Document, codeHash uint32) catalog.Listing {
 	sealed := cipher.Seal(titlePurpose, []byte(searchedTitle(doc.DisplayTitle())))
-	return catalog.Listing{
+	listing := catalog.Listing{
 		Public:      doc.Public,
 		Title:       sealed,
 		Starts:      doc.StartsAt,
 		CodeHash:    codeHash,
 		Unconfirmed: len(doc.UnconfirmedClues()) > 0,
 	}
+	if level >= 7 {
+		listing.Labels = cipher.Seal(labelsPurpose, encodeLabels(doc.RunName, doc.Meta))
+	}
+	return listing
 }
 
 // isFoundByCode reports whether the registration code alone leads players to a hunt. It must be a generated one,

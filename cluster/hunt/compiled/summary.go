@@ -21,6 +21,7 @@ type Summary struct {
 	InitialRounds []show.Round // those that are unlocked at the start
 	Finish        fsm.ClueID   // the clue whose solve is the finish, which only organizers see
 	NameOfRun     string       // likewise
+	StaffMeta     string       // likewise
 	freezeAt      fsm.Time
 	revealAtEnd   bool
 	grace         time.Duration // after the end, which delays the reveal
@@ -40,6 +41,7 @@ func summarize(d *document.Document) *Summary {
 		InitialRounds: roundsOf(d.InitialRounds()),
 		Finish:        d.FinishClue,
 		NameOfRun:     d.RunName,
+		StaffMeta:     d.Meta,
 		freezeAt:      d.FreezeAt,
 		revealAtEnd:   d.RevealAtEnd,
 		grace:         d.Grace(),
@@ -154,7 +156,7 @@ func roundsOf(rounds []document.Round) []show.Round {
 
 // Size estimates the bytes that a summary takes, in memory and in a response.
 func (s *Summary) Size() int {
-	n := 256 + len(s.Title) + len(s.NameOfRun) + len(s.Description) + len(s.Privacy.Notice)
+	n := 256 + len(s.Title) + len(s.NameOfRun) + len(s.StaffMeta) + len(s.Description) + len(s.Privacy.Notice)
 	for _, r := range s.Rounds {
 		n += 64 + len(r.ID) + len(r.Title)
 	}

@@ -55,6 +55,9 @@ type Document struct {
 	Title string `field:"title" as:"title" use:"service"`
 	// What organizers call this run, such as the name of a class. Players do not see it.
 	RunName string `field:"run_name" as:"name" use:"service"`
+	// Your own data about the hunt, such as the id of a booking. Only organizers and readers see it. Runs and copies do
+	// not inherit it.
+	Meta string `field:"meta" as:"object" use:"service" level:"7"`
 	// What the hunt is for. It selects defaults, and the words and the navigation of the pages.
 	// Each run of a lesson gets its own registration code, and in a photo hunt teams can take back their photos.
 	Occasion string `field:"occasion" enum:"party lesson photos walk" use:"service"`

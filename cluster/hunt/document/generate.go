@@ -72,6 +72,7 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 func (d *Document) PrepareCopy() {
 	d.State = "draft"
 	d.RunName = ""
+	d.Meta = ""
 	d.ForgetPlay()
 
 	d.RemovePrizeCodes()

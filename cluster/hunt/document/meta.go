@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// maxMeta limits the bytes of JSON that a clue passes on to apps.
+	// maxMeta limits the bytes of JSON that a hunt or a clue passes on to apps.
 	maxMeta = 4 << 10
 	// maxMetaKey keeps a field name, with its escapes, within YAML's limit of 1,024 characters.
 	maxMetaKey = 200
@@ -16,6 +16,16 @@ const (
 
 func init() {
 	define(format[string]{name: "json", read: readMeta, write: writeMeta, schema: "type: null"})
+	define(format[string]{name: "object", read: readObject, write: writeMeta, schema: "type: object"})
+}
+
+// readObject is readMeta for a value that must be an object.
+func readObject(in inputValue, to *string) {
+	if in.kind != objectNode {
+		in.problem("must be an object with fields, such as the id of a booking")
+		return
+	}
+	readMeta(in, to)
 }
 
 // readMeta reads any value as compact JSON.

@@ -44,7 +44,7 @@ func checkDocumentSize(st *controller.State, owner string, size, previous int) e
 	if int64(size) <= limit || size <= (previous+mib-1)/mib*mib {
 		return nil
 	}
-	return fsm.Errorf(fsm.BudgetExceeded,
+	return fsm.OverLimit(fsm.ReasonQuota,
 		"your quota allows %d MiB for the texts of one hunt; shorten them, or ask an admin to raise it", limit/mib)
 }
 

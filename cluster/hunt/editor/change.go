@@ -120,7 +120,7 @@ func (e *Editor) planPut(
 		correction = p.keys.encode(doc)
 	}
 
-	listing := compiled.ListingOf(e.cipher, doc, e.codeHash(p, id, p.previous, false))
+	listing := compiled.ListingOf(e.cipher, e.meta.State().Level(), doc, e.codeHash(p, id, p.previous, false))
 	onlyContent := p.previous.Version == ifVersion && p.keepsSettings()
 	return p, func(stored storedDocument) controller.Command {
 		return &catalog.PutHunt{
@@ -152,10 +152,10 @@ func (e *Editor) prepareEdit(
 	}
 
 	hash := compiled.ShortCodeHash(p.doc.RegistrationCode)
-	hasCode := func(run catalog.Hunt) bool { return run.Listing.CodeHash == hash }
-	keepsCode := hasCode(entry) || (p.previous.Document != nil &&
+	hasCode := func(run *catalog.Hunt) bool { return run.Listing.CodeHash == hash }
+	keepsCode := hasCode(&entry) || (p.previous.Document != nil &&
 		p.previous.Document.RegistrationCode == p.doc.RegistrationCode)
-	if keepsCode || !slices.ContainsFunc(e.meta.State().Runs(in.ID), hasCode) {
+	if keepsCode || !e.meta.State().AnyRun(in.ID, hasCode) {
 		return p, nil
 	}
 

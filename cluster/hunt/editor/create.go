@@ -137,7 +137,7 @@ func (e *Editor) create(
 			Spread:    e.spread,
 			RunKey:    from.runKey,
 			HasPrizes: len(doc.Prizes) > 0,
-			Listing:   compiled.ListingOf(e.cipher, doc, codeHash),
+			Listing:   compiled.ListingOf(e.cipher, e.meta.State().Level(), doc, codeHash),
 		}
 		if from.source != nil {
 			cmd.RunOf = from.source.Incarnation

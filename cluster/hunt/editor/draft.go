@@ -381,8 +381,7 @@ func (e *Editor) codeHash(p *prepared, id fsm.HuntID, base *compiled.Hunt, mayAd
 	hash := compiled.ShortCodeHash(code)
 
 	// The hash is stored while registration is closed too, so that every edit and every run can inherit it.
-	runs := st.Runs(id)
-	inherited := slices.ContainsFunc(runs, func(h catalog.Hunt) bool { return h.Listing.CodeHash == hash })
+	inherited := st.AnyRun(id, func(h *catalog.Hunt) bool { return h.Listing.CodeHash == hash })
 
 	// Version 2.0.0 stored no hash then. It would have listed the code once registration was open again.
 	keepsOldCode := base.Document != nil && base.Document.RegistrationCode == code && base.Listing.CodeHash == 0
@@ -393,7 +392,7 @@ func (e *Editor) codeHash(p *prepared, id fsm.HuntID, base *compiled.Hunt, mayAd
 	}
 	replaces := func(old string) bool { return code == document.NewRegistrationCode(p.secret, old) }
 	generated := replaces("") || (p.previous.Document != nil && replaces(p.previous.Document.RegistrationCode)) ||
-		slices.ContainsFunc(runs, func(h catalog.Hunt) bool { return isFirstOf(h.Salt) || isFirstOf(h.Run.SeriesSalt) })
+		st.AnyRun(id, func(h *catalog.Hunt) bool { return isFirstOf(h.Salt) || isFirstOf(h.Run.SeriesSalt) })
 
 	adopted := mayAdopt && len(slices.Collect(st.HuntsByCodeHash(hash))) == 0
 	if !inherited && !keepsOldCode && !generated && !adopted {
@@ -401,7 +400,8 @@ func (e *Editor) codeHash(p *prepared, id fsm.HuntID, base *compiled.Hunt, mayAd
 	}
 
 	// A copy that version 2.0.0 has stored keeps its hash. Without it, the copy's players would be led to the original.
-	isOldCopy := !generated && len(runs) > 0 && st.CodeInUseElsewhere(hash, runs[0].Series(), e.meta.Now())
+	newest, exists := st.NewestRun(id)
+	isOldCopy := !generated && exists && st.CodeInUseElsewhere(hash, newest.Series(), e.meta.Now())
 	if hash == catalog.ForeignCode || isOldCopy {
 		p.Advice.Warnings = append(p.Advice.Warnings, document.Problem{Path: "registration_code", Detail: message.New(
 			"the home page does not lead to this hunt with this code, because it was not generated for it; " +

@@ -112,11 +112,8 @@ func isSuffixed(id, requested fsm.HuntID) bool {
 // ownedRunID returns the id of the next run of an owner's series before its suffix, such as city-2. Unlike nextRunID,
 // it does not depend on the ids of other owners' hunts.
 func ownedRunID(st *controller.State, series fsm.HuntID) fsm.HuntID {
-	number := 2
-	if runs := st.Runs(series); len(runs) > 0 {
-		number = runs[0].RunNumber() + 1
-	}
+	newest, _ := st.NewestRun(series)
 	name := stem(series)
-	ending := fsm.HuntID("-" + strconv.Itoa(number))
+	ending := fsm.HuntID("-" + strconv.Itoa(newest.RunNumber()+1))
 	return name[:min(len(name), maxStem-len(ending))] + ending
 }

@@ -25,7 +25,7 @@ func (e *Editor) BeginRestore(
 	}
 
 	// The backup's listing may be encrypted with another cluster's key.
-	entry.Listing = compiled.ListingOf(e.cipher, h.Document, entry.Listing.CodeHash)
+	entry.Listing = compiled.ListingOf(e.cipher, e.meta.State().Level(), h.Document, entry.Listing.CodeHash)
 
 	// Phones notice a restore by its time, and then send what the backup lacks, with proofs of time that name the
 	// hunt's first incarnation.

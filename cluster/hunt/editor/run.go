@@ -5,6 +5,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
+	"math/rand/v2"
+	"reflect"
 	"strconv"
 	"time"
 
@@ -20,24 +23,76 @@ import (
 type NewRun struct {
 	ID       fsm.HuntID // by default the id of the series, with the run's number
 	Name     string     // see document.Document.RunName
+	State    string     // by default draft
+	Meta     string     // see document.Document.Meta
 	StartsAt fsm.Time   // by default now, unless the hunt's own start is still to come
 	Key      string     // idempotency key
 
 	OpenRegistration bool // with a generated code, if the hunt's registration is closed
 }
 
-// CreateRun adds a draft with the document of source to its series. Repeating the call with the same key
+// maxRunAttempts bounds the ids that CreateRun tries. After that it returns Conflict.
+const maxRunAttempts = 8
+
+// CreateRun adds a hunt with the document of source to its series. Repeating the call with the same key
 // returns created false. It copies no files. The run of a lesson gets a registration code of its own.
 func (e *Editor) CreateRun(
 	ctx context.Context, act audit.Act, source *compiled.Hunt, run NewRun,
-) (h *compiled.Hunt, created bool, _ error) {
-	draft, err := e.rewrite(ctx, source, func(doc *document.Document) {
-		doc.ID = cmp.Or(run.ID, nextRunID(e.meta.State(), source.Series()))
-		if source.Owner != "" && run.ID == "" {
-			doc.ID = ownedRunID(e.meta.State(), source.Series())
+) (h *compiled.Hunt, created bool, err error) {
+	key := sha256.Sum256([]byte(run.Key))
+	from := origin{owner: source.Owner, source: source, runKey: hex.EncodeToString(key[:16]), provenance: fromStorage}
+
+	// Concurrent bookings choose the same id. All but one then get Conflict or, if their documents are equal, the run
+	// of another booking. They try again with one of the following ids, from a range that grows with each attempt.
+	for attempt := range maxRunAttempts {
+		id := run.ID
+		if id == "" && source.Owner != "" {
+			id = ownedRunID(e.meta.State(), source.Series())
+		} else if id == "" {
+			id = nextRunID(e.meta.State(), source.Series(), rand.N(1<<(2*attempt)))
 		}
+
+		h, created, err = e.createRun(ctx, act, from, id, run)
+		if err == nil && run.ID == "" && h.Run.Key != from.runKey {
+			err = catalog.ErrHuntExists(id)
+		}
+		if run.ID != "" || fsm.KindOf(err) != fsm.Conflict {
+			break
+		}
+		if _, taken := e.meta.State().Hunt(id); !taken { // Editor.store has brought the catalog up to date
+			break
+		}
+	}
+	if err != nil {
+		return nil, created, err
+	}
+
+	otherID := run.ID != "" && h.ID != run.ID && !isSuffixed(h.ID, run.ID)
+	unedited := h.Hunt.Document == 1
+	if otherID || (!created && unedited && !equalJSON(h.Document.Meta, run.Meta)) {
+		return nil, false, fsm.Errorf(fsm.KeyReused, "the Idempotency-Key has created %s; choose a new one", h.ID)
+	}
+	return h, created, nil
+}
+
+// equalJSON reports whether two texts are the same JSON value, or are both empty.
+func equalJSON(a, b string) bool {
+	var x, y any
+	_ = json.Unmarshal([]byte(a), &x) // an empty text stays nil
+	_ = json.Unmarshal([]byte(b), &y)
+	return reflect.DeepEqual(x, y)
+}
+
+// createRun makes one attempt to add a run under an id.
+func (e *Editor) createRun(
+	ctx context.Context, act audit.Act, from origin, id fsm.HuntID, run NewRun,
+) (h *compiled.Hunt, created bool, _ error) {
+	source := from.source
+	draft, err := e.rewrite(ctx, source, func(doc *document.Document) {
+		doc.ID = id
 		doc.RunName = run.Name
-		doc.State = "draft"
+		doc.Meta = run.Meta // that of the source may name another customer
+		doc.State = cmp.Or(run.State, "draft")
 		doc.ForgetPlay()
 		doc.RemovePrizeCodes()
 		if run.OpenRegistration && !doc.OpenRegistration() {
@@ -61,17 +116,11 @@ func (e *Editor) CreateRun(
 		return nil, false, err
 	}
 
-	key := sha256.Sum256([]byte(run.Key))
-	from := origin{owner: source.Owner, source: source, runKey: hex.EncodeToString(key[:16]), provenance: fromStorage}
 	result, created, err := e.create(ctx, act, draft, from)
 	if err != nil {
 		return nil, created, err
 	}
-	h = result.Hunt
-	if run.ID != "" && h.ID != run.ID && !isSuffixed(h.ID, run.ID) {
-		return nil, false, fsm.Errorf(fsm.KeyReused, "the Idempotency-Key has created %s; choose a new one", h.ID)
-	}
-	return h, created, nil
+	return result.Hunt, created, nil
 }
 
 // assumedStart returns the start of a hunt whose document has none: when it was last opened, or else created.
@@ -80,16 +129,13 @@ func assumedStart(h *compiled.Hunt) fsm.Time { return wholeMinute(h.Opened) }
 // wholeMinute rounds a time down.
 func wholeMinute(t fsm.Time) fsm.Time { return t - t%fsm.Time(time.Minute.Microseconds()) }
 
-// nextRunID returns an unused id, such as city-2.
-func nextRunID(st *controller.State, series fsm.HuntID) fsm.HuntID {
-	last := 1
-	if runs := st.Runs(series); len(runs) > 0 {
-		last = runs[0].RunNumber()
-	}
-	for n := last + 1; ; n++ {
+// nextRunID returns an unused id, such as city-2. It leaves out the first skip numbers.
+func nextRunID(st *controller.State, series fsm.HuntID, skip int) fsm.HuntID {
+	newest, _ := st.NewestRun(series)
+	for n := newest.RunNumber() + 1 + skip; ; n++ {
 		suffix := fsm.HuntID("-" + strconv.Itoa(n))
 		id := series[:min(len(series), fsm.MaxID-len(suffix))] + suffix
-		if len(st.Runs(id)) == 0 {
+		if _, taken := st.NewestRun(id); !taken {
 			return id
 		}
 	}
@@ -145,7 +191,7 @@ func (e *Editor) checkSchedule(
 		return nil
 	}
 
-	for _, run := range st.Runs(id) {
+	for run := range st.EachRun(id) {
 		older := run.RunNumber() < entry.RunNumber()
 		laterDraft := compiled.IsDraft(&run) && !older
 		if run.ID == id || run.InTrash() || run.State == "closed" || laterDraft {

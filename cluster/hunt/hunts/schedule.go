@@ -88,9 +88,11 @@ func (s *Service) warnPastStarts(ctx context.Context, session *access.Session, h
 // a new phone to the newest such run.
 func (s *Service) warnNewerRun(ctx context.Context, h *compiled.Hunt) document.Problems {
 	st, now := s.meta.State(), s.meta.Now()
-	for _, run := range st.Runs(h.ID) {
-		takesPlayers := !compiled.IsDraft(&run) && run.State != "closed" && !run.InTrash()
-		if run.RunNumber() <= h.RunNumber() || !takesPlayers {
+	for run := range st.EachRun(h.ID) {
+		if run.RunNumber() <= h.RunNumber() {
+			break
+		}
+		if compiled.IsDraft(&run) || run.State == "closed" || run.InTrash() {
 			continue
 		}
 

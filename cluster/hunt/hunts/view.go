@@ -1,13 +1,8 @@
 package hunts
 
 import (
-	"context"
-	"errors"
-	"iter"
-	"strings"
+	"encoding/json"
 
-	"cairn/cluster/admission"
-	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/compiled"
@@ -15,13 +10,9 @@ import (
 	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
-	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game"
 )
-
-// maxListBytes is the size of text beyond which a page of hunts ends early.
-const maxListBytes = 4 << 20
 
 // View is a hunt as one caller may see it. What it refers to is shared, and must not be modified.
 type View struct {
@@ -112,116 +103,8 @@ func (s *Service) Tiles(session *access.Session) string {
 	return ""
 }
 
-// Selection selects a page of the list of hunts.
-type Selection struct {
-	Search string // only hunts whose id or title contains this, ignoring case; at most MaxSearch bytes
-	Owner  string // only the hunts of this owner; needs permission.Admin
-	Order  compiled.Order
-	After  fsm.HuntRef // the position after the previous page; zero for the first
-	Limit  int
-}
-
-const (
-	// MaxSearch is the length of the longest text that List searches for, in bytes.
-	MaxSearch = 256
-	// maxVisited bounds the hunts that one page of a search looks at.
-	maxVisited = 10_000
-)
-
-// List returns a page of the hunts that the caller may see, and the position after it, which is zero at the end of the
-// list. A page can be short or empty although more follow. It needs permission.List. Anonymous callers are
-// served from this node's copy of the catalog. If the deadline passes, the error is
-// Unavailable, and a retry continues from the summaries that were cached.
-func (s *Service) List(
-	ctx context.Context, session *access.Session, sel Selection,
-) (page []View, next fsm.HuntRef, err error) {
-	if len(sel.Search) > MaxSearch {
-		return nil, fsm.HuntRef{}, fsm.Errorf(fsm.Invalid, "search: must be at most %d bytes", MaxSearch)
-	}
-	if err := session.CheckToken(ctx, session.Consistency()); err != nil {
-		return nil, fsm.HuntRef{}, err
-	}
-	if sel.Owner != "" && !session.Who().Can(permission.Admin, "", "") {
-		return nil, fsm.HuntRef{}, fsm.Errorf(fsm.Forbidden, "only an admin can select hunts by their owner")
-	}
-	meta := s.meta
-	if session.Who() == nil {
-		meta.AwaitStartup(ctx)
-	} else if err := meta.ReadIndex(ctx); err != nil {
-		return nil, fsm.HuntRef{}, err
-	}
-
-	st := meta.State()
-	search := strings.ToLower(sel.Search)
-	size, visited := 0, 0
-	for entry := range s.candidates(session, st, sel) {
-		if len(page) == sel.Limit || size > maxListBytes || visited == maxVisited {
-			return page, next, nil
-		}
-		visited++
-		next = compiled.RefOf(&entry)
-		if entry.InTrash() { // see ListTrash
-			continue
-		}
-
-		var sum *compiled.Summary
-		matches, err := s.huntCache.Matches(entry, search)
-		if matches {
-			sum, err = s.huntCache.Summary(ctx, st, entry)
-		}
-		if admission.Yield(ctx) != nil || errors.Is(err, engine.ErrDocumentUnavailable) {
-			return nil, fsm.HuntRef{}, errListTimeout
-		}
-		if errors.Is(err, engine.ErrDocumentLost) { // its organizers must find it, to learn why it does not work
-			sum = new(compiled.Summary)
-			sum.Title = string(entry.ID)
-		} else if err != nil { // one unreadable hunt must not hide the others
-			s.log.Error("omitting an unreadable hunt from the list", "hunt", entry.ID, "error", err)
-		}
-		if sum == nil {
-			continue
-		}
-
-		if compiled.IsPublic(&entry, sum) || session.WhoIn(entry.ID).Can(permission.Read, entry.ID, "") {
-			sum = sum.In(session.Language())
-			v := s.view(session, &entry, sum)
-			if owner, visible := st.Owner(v.Owner); visible {
-				v.OwnerName = owner.Name
-			}
-			page = append(page, v)
-			size += sum.Size()
-		}
-	}
-	return page, fsm.HuntRef{}, nil
-}
-
-var errListTimeout = fsm.Errorf(fsm.Unavailable, "the hunts could not all be read in time; try again")
-
-// candidates yields the hunts that a caller may see, without visiting the others.
-func (s *Service) candidates(session *access.Session, st *controller.State, sel Selection) iter.Seq[catalog.Hunt] {
-	order, after := sel.Order, sel.After
-	switch who := session.Who(); {
-	case sel.Owner != "":
-		return compiled.InOrder(st, st.HuntsOwnedBy(sel.Owner, ""), order, after)
-	case who.IsCreator():
-		return session.CreatorHunts(st, order, after)
-	case who.OfOwner():
-		return compiled.InOrder(st, st.HuntsOwnedBy(who.Owner, ""), order, after)
-	case who == nil:
-		return s.huntCache.PublicHunts(st, order, after, "")
-	case who.Hunt.ID != "":
-		return s.huntCache.PublicHunts(st, order, after, who.Hunt.ID)
-	}
-
-	// An admin, or an organizer or reader of all hunts.
-	if order == compiled.NewestFirst {
-		return st.HuntsBefore(after.Incarnation)
-	}
-	return st.HuntsAfter(after.ID)
-}
-
-// view returns a hunt as the caller may see it. Only organizers and readers get the finish clue, the pauses, and the
-// rounds that are locked at the start.
+// view returns a hunt as the caller may see it. Only organizers and readers get its meta, the finish clue, the pauses,
+// and the rounds that are locked at the start.
 func (s *Service) view(session *access.Session, entry *catalog.Hunt, sum *compiled.Summary) View {
 	v := s.newView(entry, sum, sum.Overview)
 	v.Stable = true
@@ -242,6 +125,9 @@ func (s *Service) view(session *access.Session, entry *catalog.Hunt, sum *compil
 		v.Owner = entry.Owner
 		v.FinishClue = sum.Finish
 		v.RunName = sum.NameOfRun
+		if sum.StaffMeta != "" {
+			v.Meta = json.RawMessage(sum.StaffMeta)
+		}
 		v.Pauses = show.List(entry.Pauses, showPause)
 		if entry.State == "closed" {
 			v.StoppedAt = max(entry.Transitioned, entry.Opened) // a draft that was closed has never been open

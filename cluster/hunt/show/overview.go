@@ -37,9 +37,12 @@ type Overview struct {
 
 	Series      fsm.HuntID `json:"series,omitempty"`                    // of a later run: the id of the first, to which all sheets link
 	Run         int        `json:"run,omitempty"`                       // of a later run: its number, from 2
-	RunName     string     `json:"run_name,omitempty"`                  // for organizers: what they call this run
+	RunName     string     `json:"run_name,omitempty"`                  // for organizers and readers: what they call this run
 	Leaderboard string     `json:"leaderboard,omitempty" enum:"none"`   // present if only organizers get ranks; others get empty leaderboards
 	Offline     string     `json:"offline,omitempty" enum:"sealed,all"` // present if teams get packs, with which they play without a connection
+
+	// Meta is for organizers and readers: a JSON object of their own.
+	Meta json.RawMessage `json:"meta,omitempty"`
 
 	// Rejudge is only in the response to an edit. With revoke, it has the changes that the edit has made to past
 	// verdicts. Otherwise it is present if the edit has added answers that rejudgeHunt would count.

@@ -1,6 +1,7 @@
 package show
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -12,7 +13,7 @@ import (
 // Problem is an RFC 9457 problem+json body.
 type Problem struct {
 	Type          string       `json:"type"`                      // a URN that ends in the code
-	Title         string       `json:"title"`                     // the code's meaning, in English
+	Title         string       `json:"title"`                     // the meaning of the code and its reason, in English
 	Status        int          `json:"status"`                    // the response's HTTP status
 	Code          string       `json:"code"`                      // the stable name of the error, which programs should test
 	Detail        string       `json:"detail,omitempty"`          // what is wrong and what to do, in English
@@ -29,8 +30,9 @@ type Problem struct {
 	// Reason distinguishes a few errors from the others with their code: starting (the node has not started yet),
 	// admin_address (the node serves this only at its admin address), upgrade_pending (a feature cannot be used until
 	// an upgrade is finalized), changes_results (the request needs confirm=true), start_clock (the team must call
-	// startClock first), unconfirmed_clues (an open hunt would have clues with the field review) and in_trash (the
-	// hunt's organizers can restore it). Later versions may add reasons.
+	// startClock first), unconfirmed_clues (an open hunt would have clues with the field review), in_trash (the
+	// hunt's organizers can restore it), and quota, token_hunts and token_storage (the limit that budget_exceeded has
+	// met). Later versions may add reasons.
 	Reason string `json:"reason,omitempty"`
 	// Results is present with the reason changes_results.
 	Results *ResultsChange `json:"results,omitempty"`
@@ -89,7 +91,7 @@ func ProblemOf(err error) *Problem {
 
 	p := &Problem{
 		Type:         "urn:cairn:problem:" + info.Code,
-		Title:        info.Title,
+		Title:        cmp.Or(disclosed.Reason.Title(), info.Title),
 		Status:       info.Status,
 		Code:         info.Code,
 		Detail:       disclosed.Msg,

@@ -8,14 +8,14 @@ import (
 )
 
 // Team is a team. Clues is set only in the response for a single team, and Meta only for
-// organizers.
+// organizers and readers.
 type Team struct {
 	ID         fsm.TeamID      `json:"id"`                      // unique in the hunt
 	Name       string          `json:"name"`                    // shown on the leaderboard
 	Kind       string          `json:"kind"`                    // normal, test or guest
 	Status     string          `json:"status"`                  // active, hidden or disqualified; only active teams are ranked
 	Division   string          `json:"division,omitempty"`      // absent if the team has none
-	Meta       json.RawMessage `json:"meta,omitempty"`          // for organizers: a JSON object of their own
+	Meta       json.RawMessage `json:"meta,omitempty"`          // for organizers and readers: a JSON object of their own
 	Created    fsm.Time        `json:"created_at"`              // when the team registered
 	Score      int64           `json:"score"`                   // points, after all costs, adjustments and penalties
 	Solves     uint32          `json:"solves"`                  // the number of ranked solves

@@ -167,7 +167,7 @@ func (s *Service) outcomeRows(ctx context.Context, scope view.Scope, teams []fsm
 
 // otherRuns returns the newest runs of the hunt's series that have been opened, and that the caller organizes too.
 func (s *Service) otherRuns(session *access.Session) (ids []fsm.HuntID) {
-	for _, run := range s.meta.State().Runs(session.Ref().ID) {
+	for run := range s.meta.State().EachRun(session.Ref().ID) {
 		hasReport := run.ID != session.Ref().ID && !run.InTrash() && !compiled.IsDraft(&run)
 		if hasReport && len(ids) < MaxComparedRuns && session.WhoIn(run.ID).Can(permission.Organize, run.ID, "") {
 			ids = append(ids, run.ID)

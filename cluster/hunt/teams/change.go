@@ -1,9 +1,7 @@
 package teams
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,7 +18,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -91,24 +88,11 @@ func cleanPatch(p *game.PatchTeam) error {
 		}
 	}
 	if p.Meta != nil {
-		if err := compactMeta(p.Meta); err != nil {
+		if err := input.CompactMeta(p.Meta); err != nil {
 			return err
 		}
 	}
 	return input.CheckReason(p.Reason)
-}
-
-// compactMeta validates a team's metadata and replaces it with its stored form.
-func compactMeta(meta *string) error {
-	var b bytes.Buffer
-	if err := json.Compact(&b, []byte(*meta)); err != nil || b.Len() == 0 || b.Bytes()[0] != '{' {
-		return input.Invalid("meta", "must be a JSON object")
-	}
-	if b.Len() > rules.MaxMeta {
-		return input.Invalid("meta", "has %d bytes; at most %d are allowed", b.Len(), rules.MaxMeta)
-	}
-	*meta = b.String()
-	return nil
 }
 
 // describePatch returns the detail of an audit record. It has no values that may be personal data.

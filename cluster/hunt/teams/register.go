@@ -70,6 +70,7 @@ type NewTeam struct {
 	Division string // optional
 
 	Categories rules.CategorySet // optional
+	Meta       string            // optional: a JSON object
 
 	// StartsAt and TimeLimit override the hunt's clock unless they are zero.
 	StartsAt  fsm.Time
@@ -125,6 +126,8 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can register a test team or a guest")
 	case r.Categories != "": // nothing checks a claim to an age class, and it can win a prize
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's categories")
+	case r.Meta != "":
+		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's meta")
 	case r.StartsAt != 0 || r.TimeLimit != 0:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's starts_at or time_limit")
 	}
@@ -220,6 +223,9 @@ func (t *NewTeam) clean() error {
 	if t.ID != "" && !fsm.ValidID(string(t.ID)) {
 		return input.Invalid("id", "must be 1 to 64 of a-z, 0-9, '.', '_' and '-', and begin with a letter or digit")
 	}
+	if t.Meta != "" {
+		return input.CompactMeta(&t.Meta)
+	}
 	return nil
 }
 
@@ -248,6 +254,7 @@ func (s *Service) createCommand(h fsm.HuntRef, by, key, request string, t NewTea
 		Kind:          t.Kind,
 		Division:      t.Division,
 		Categories:    t.Categories,
+		Meta:          t.Meta,
 		Position:      t.Position,
 		StartsAt:      t.StartsAt,
 		TimeLimit:     t.TimeLimit,

@@ -33,16 +33,16 @@ func (s *Service) FindRun(ctx context.Context, id fsm.HuntID, code, registration
 func (s *Service) findRun(ctx context.Context, id fsm.HuntID, code, registrationCode string) (fsm.HuntID, error) {
 	s.meta.AwaitStartup(ctx)
 	st := s.meta.State()
-	runs := runsOf(st, id)
-	if len(runs) == 1 && runs[0].ID == id { // it has no other runs
+	if !st.AnyRun(id, func(run *catalog.Hunt) bool { return run.ID != id }) { // it has no other runs
 		return id, nil
 	}
+	runs := unclosedRuns(st, id)
 
 	open, err := s.newestOpen(ctx, st, runs)
 	if open != nil && code == "" {
 		var sum *compiled.Summary
 		if sum, err = s.huntCache.Summary(ctx, st, *open); err == nil && sum.Occasion == document.Lesson {
-			open, err = s.newestOpen(ctx, st, sameClass(runs, id, registrationCode))
+			open, err = s.newestOpen(ctx, st, sameClass(st, runs, id, registrationCode))
 		}
 	}
 	if err != nil || open == nil {
@@ -66,12 +66,11 @@ func (s *Service) findRun(ctx context.Context, id fsm.HuntID, code, registration
 
 // sameClass returns the runs of a lesson that have a registration code or, if none has it, the code of run id.
 // There can be several, because version 2.0.0 gave all runs the same code.
-func sameClass(runs []catalog.Hunt, id fsm.HuntID, code string) []catalog.Hunt {
-	var hash uint32
-	if hasCode(runs, code) {
-		hash = compiled.ShortCodeHash(code)
-	} else if i := slices.IndexFunc(runs, func(run catalog.Hunt) bool { return run.ID == id }); i >= 0 {
-		hash = runs[i].Listing.CodeHash
+func sameClass(st *controller.State, runs []catalog.Hunt, id fsm.HuntID, code string) []catalog.Hunt {
+	hash := compiled.ShortCodeHash(code)
+	if !st.AnyRun(id, func(run *catalog.Hunt) bool { return run.Listing.CodeHash == hash }) {
+		run, _ := st.Hunt(id)
+		hash = run.Listing.CodeHash
 	}
 	return slices.DeleteFunc(slices.Clone(runs), func(run catalog.Hunt) bool { return run.Listing.CodeHash != hash })
 }
@@ -82,9 +81,15 @@ func hasCode(runs []catalog.Hunt, code string) bool {
 	return slices.ContainsFunc(runs, func(run catalog.Hunt) bool { return run.Listing.CodeHash == hash })
 }
 
-// runsOf returns the runs of a hunt. Those of a suspended owner look deleted.
-func runsOf(st *controller.State, id fsm.HuntID) []catalog.Hunt {
-	return slices.DeleteFunc(st.Runs(id), func(run catalog.Hunt) bool { return st.Suspended(run.Owner) })
+// unclosedRuns returns the runs of a hunt that are neither closed nor in the trash, newest first. Those of a suspended
+// owner look deleted.
+func unclosedRuns(st *controller.State, id fsm.HuntID) (runs []catalog.Hunt) {
+	for run := range st.EachRun(id) {
+		if !isClosed(run) && !st.Suspended(run.Owner) {
+			runs = append(runs, run)
+		}
+	}
+	return runs
 }
 
 // newestOpen returns the newest run that is under way, or else the next to start, or nil. A run that is opened
@@ -95,7 +100,7 @@ func (s *Service) newestOpen(
 	now := s.meta.Now()
 	nextStart := fsm.Never
 	for i, run := range runs {
-		if compiled.IsDraft(&run) || isClosed(run) || run.Restoring {
+		if compiled.IsDraft(&run) || run.Restoring {
 			continue
 		}
 
@@ -126,7 +131,7 @@ func (s *Service) FindTeamRun(ctx context.Context, id fsm.HuntID, joinCode strin
 		return id, err
 	}
 
-	runs := slices.DeleteFunc(runsOf(s.meta.State(), id), isClosed)
+	runs := unclosedRuns(s.meta.State(), id)
 	if hasCode(runs, joinCode) { // for example, a pupil has typed it on the page of the previous class
 		return s.huntWithRegistrationCode(ctx, s.meta.State(), joinCode)
 	}

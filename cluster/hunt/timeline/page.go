@@ -62,9 +62,9 @@ func EventID(hunt fsm.HuntRef, e *view.Event) string {
 }
 
 // Read returns the events that follow a position, as staff see them. Unless c is engine.Stale, a page without More
-// completes the events that were acknowledged before the call. It needs permission.Organize.
+// completes the events that were acknowledged before the call. It needs permission.Results.
 func (s *Service) Read(ctx context.Context, session *access.Session, q Request, c engine.Consistency) (*Page, error) {
-	if err := session.Require(permission.Organize); err != nil {
+	if err := session.Require(permission.Results); err != nil {
 		return nil, err
 	}
 	if err := s.engine.Metadata().CheckLevel(ctx, view.ListEvents{}); err != nil {

@@ -13,10 +13,6 @@ const (
 	MaxBudget     = 1 << 40
 )
 
-// MaxCreatedHunts limits the hunts that one organizer token creates, because each hunt brings a DefaultBudget. A hunt
-// whose budget an admin has set does not count.
-const MaxCreatedHunts = 16
-
 // NoticeBudget returns the bytes of the hunt's budget that are reserved for its notices, the organizers' announcements.
 func (h *Hunt) NoticeBudget() int64 { return min(h.Budget/32, fsm.MaxNotices*fsm.MaxNotice) }
 
@@ -49,23 +45,4 @@ func (s *SetBudget) apply(t *Tx) Result {
 	h.Version++
 	t.storeHunt(&h)
 	return huntResult(&h, true)
-}
-
-// checkCreator returns BudgetExceeded if the organizer token creator already has MaxCreatedHunts hunts whose budget no
-// admin has set. An empty creator stands for an admin, and has no limit.
-func checkCreator(cat *Catalog, creator string) *fsm.Error {
-	if creator == "" {
-		return nil
-	}
-	created := 0
-	for h := range sorted.Group(cat.huntIndexes[huntsByCreator], creator, "") {
-		if !h.BudgetSet {
-			created++
-		}
-	}
-	if created < MaxCreatedHunts {
-		return nil
-	}
-	return fsm.Errorf(fsm.BudgetExceeded, "an organizer can create %d hunts; delete one, or ask an admin to set "+
-		"the storage budget of one, after which it no longer counts", MaxCreatedHunts)
 }

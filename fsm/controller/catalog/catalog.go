@@ -37,6 +37,7 @@ const (
 //  11. The indexes of hunts and tokens match their rows; see index.go.
 //  12. The Owner of a hunt or token, if set, exists, and a hunt's tokens have the hunt's owner. Owners are valid, and
 //     their accounts are distinct. uses and owned match the rows.
+//  13. created matches the hunts.
 type Catalog struct {
 	table *table.Table // after the same log entry; the package comment lists what is read from it
 	meta  Header
@@ -58,6 +59,8 @@ type Catalog struct {
 	listedOwners    sorted.Map[string, Owner]    // derived: the owners whose own quota has Listed
 	uses            sorted.Map[string, OwnerUse] // derived: by owner, unless it is zero
 	owned           OwnerUse                     // derived: the sum of uses
+
+	created sorted.Map[string, createdUse] // derived: by Hunt.Creator
 
 	publicVersion uint64 // see PublicVersion; not part of a snapshot
 }

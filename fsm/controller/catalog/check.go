@@ -23,6 +23,7 @@ func Check(cat *Catalog) error {
 		cat.checkSessions,
 		cat.checkIndexes,
 		cat.checkOwners,
+		cat.checkCreated,
 	}
 	for _, check := range checks {
 		if err := check(); err != nil {

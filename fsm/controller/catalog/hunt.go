@@ -62,7 +62,7 @@ type Hunt struct {
 	// RequestedID is the id that the owner asked for, to which ID adds a random suffix. It is unique among the
 	// owner's hunts, so that a retry of the creation finds the hunt. It is empty for a run, and after a transfer.
 	RequestedID fsm.HuntID `cbor:"151,keyasint,omitempty"`
-	// Storage is what was last measured of an owner's hunt; see RecordStorage.
+	// Storage is what was last measured of the hunt; see Catalog.IsMeasured.
 	Storage Storage `cbor:"152,keyasint,omitempty"`
 
 	// Trashed is when the hunt was moved to the trash, or 0; see TrashHunt.

@@ -83,7 +83,7 @@ func (c *CreateHunt) apply(t *Tx) Result {
 
 	// The printed sheets of every run link to the ID of the first run. If the first run was deleted, a new hunt with
 	// its ID would receive the players of the later runs.
-	if len(t.Runs(c.Hunt)) > 0 {
+	if _, taken := t.NewestRun(c.Hunt); taken {
 		return reject(fsm.Conflict,
 			"the id %s is on the printed sheets of later runs: choose another, or delete those runs", c.Hunt)
 	}
@@ -95,7 +95,7 @@ func (c *CreateHunt) apply(t *Tx) Result {
 	if c.Owner == "" && t.sharedUse().Hunts >= capacity(MaxHunts, byAdmin) {
 		return rejected(errTooManyHunts())
 	}
-	if err := checkCreator(&t.Catalog, c.Creator); err != nil {
+	if err := c.checkCreator(&t.Catalog); err != nil {
 		return rejected(err)
 	}
 	if err := t.retainDocument(c.Hash, c.File, c.Owner, byAdmin); err != nil {

@@ -12,8 +12,7 @@ import (
 type huntIndex int
 
 const (
-	huntsByCreator huntIndex = iota
-	huntsByExpectedPlay
+	huntsByExpectedPlay huntIndex = iota
 	huntsByTenant
 	publicHunts // the admin's
 	publicByOwner
@@ -39,8 +38,7 @@ var huntKeys = [huntIndexCount]func(*Hunt) string{
 	recentHunts:         recentKey,
 	huntsByCodeHash:     codeHashKey,
 
-	huntsByCreator:    func(h *Hunt) string { return sorted.GroupKey(h.Creator, h.ID) },
-	laterRunsBySeries: func(h *Hunt) string { return sorted.GroupKey(h.Run.Series, h.ID) },
+	laterRunsBySeries: laterRunKey,
 	trashByID:         trashIDKey,
 	trashByTime:       trashTimeKey,
 	huntsByOwner:      func(h *Hunt) string { return sorted.GroupKey(h.Owner, h.ID) },
@@ -113,6 +111,8 @@ func (t *Tx) setHunt(id fsm.HuntID, h *Hunt) {
 	old := sorted.Get(t.hunts, id)
 	t.countHunt(old, -1)
 	t.countHunt(h, 1)
+	t.countCreated(old, -1)
+	t.countCreated(h, 1)
 	t.notePublic(old, h)
 	t.hunts = sorted.Reindex(t.hunts, func(h *Hunt) fsm.HuntID { return h.ID }, old, h)
 	t.byIncarnation = sorted.Reindex(t.byIncarnation, incarnationOf, old, h)

@@ -11,8 +11,11 @@ import (
 	"cairn/fsm/controller/internal/sorted"
 )
 
-// maxListingTitle limits Listing.Title, in bytes.
-const maxListingTitle = 512
+// Limits of Listing.Title and Listing.Labels, in bytes.
+const (
+	maxListingTitle  = 512
+	maxListingLabels = 4 << 10
+)
 
 // Listing holds the parts of a hunt's document that decide whether a list of hunts shows it. They are copied into the
 // catalog, so that a list need not read the documents of the hunts that it omits.
@@ -28,15 +31,20 @@ type Listing struct {
 	// Unconfirmed means that the organizer has yet to confirm a clue that an import has marked. No list uses it. It
 	// keeps the hunt from being opened, also by a request that is concurrent with the import.
 	Unconfirmed bool `cbor:"129,keyasint,omitempty" level:"7"`
+	// Labels is what only staff can search for: the name of the run, and hashes of the hunt's meta. It is encrypted.
+	Labels []byte `cbor:"190,keyasint,omitempty" level:"7"`
 }
 
 // ForeignCode is the Listing.CodeHash of a hunt whose registration code was copied from another series.
 const ForeignCode = 1
 
-func (l Listing) valid() bool { return len(l.Title) <= maxListingTitle }
+func (l Listing) valid() bool {
+	return len(l.Title) <= maxListingTitle && len(l.Labels) <= maxListingLabels
+}
 
 func (l Listing) clone() Listing {
 	l.Title = slices.Clone(l.Title)
+	l.Labels = slices.Clone(l.Labels)
 	return l
 }
 

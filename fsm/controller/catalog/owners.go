@@ -347,8 +347,8 @@ func (c *TransferHunt) apply(t *Tx) Result {
 
 	switch {
 	case c.Owner != "" && t.OwnerUse(c.Owner).Hunts > t.Quota(c.Owner).Hunts:
-		return reject(fsm.BudgetExceeded, "the new owner's quota allows %d hunts: raise it first",
-			t.Quota(c.Owner).Hunts)
+		return rejected(fsm.OverLimit(fsm.ReasonQuota, "the new owner's quota allows %d hunts: raise it first",
+			t.Quota(c.Owner).Hunts))
 	case !t.withinSharedLimits():
 		return reject(fsm.TooLarge, "the admin's hunts would exceed a limit of the cluster: delete one first")
 	}
@@ -359,8 +359,8 @@ func (c *TransferHunt) apply(t *Tx) Result {
 // transferred, or its owner deleted. So if the catalog still has a run of the series, the hunt gets that run's owner.
 // Otherwise it keeps its owner, or goes to the admin ("") if that owner no longer exists.
 func (cat *Catalog) restoredOwner(h *Hunt) string {
-	if runs := cat.Runs(h.Series()); len(runs) > 0 {
-		return runs[0].Owner
+	if newest, exists := cat.NewestRun(h.Series()); exists {
+		return newest.Owner
 	}
 	o, _ := cat.Owner(h.Owner)
 	return o.ID

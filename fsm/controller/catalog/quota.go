@@ -248,12 +248,14 @@ func (cat *Catalog) countToken(k *Token, n int) {
 	}
 }
 
-// countUses computes the use of every owner from the hunts and tokens.
+// countUses computes the use of every owner and creator from the hunts and tokens.
 func (cat *Catalog) countUses() {
 	cat.uses = sorted.Map[string, OwnerUse]{}
 	cat.owned = OwnerUse{}
+	cat.created = sorted.Map[string, createdUse]{}
 	for _, h := range sorted.All(cat.hunts) {
 		cat.countHunt(h, 1)
+		cat.countCreated(h, 1)
 	}
 	for _, h := range sorted.All(cat.deleted) {
 		cat.addUse(h.Owner, 1, OwnerUse{Deleting: 1})
@@ -302,7 +304,7 @@ func (c *CreateHunt) checkNewHunt(cat *Catalog) *fsm.Error {
 		// Two attempts of one request draw different suffixes for the id, and the other attempt was applied first.
 		return ErrHuntExists(taken.ID)
 	case use.Hunts >= quota.Hunts:
-		return fsm.Errorf(fsm.BudgetExceeded, "your quota allows %d hunts; delete one, or ask an admin to raise it",
+		return fsm.OverLimit(fsm.ReasonQuota, "your quota allows %d hunts; delete one, or ask an admin to raise it",
 			quota.Hunts)
 	case use.Deleting >= quota.Hunts:
 		// Creating and deleting hunts in a loop would otherwise grow the list of deleted hunts without limit.
@@ -321,7 +323,7 @@ func (c *CreateHunt) checkNewHunt(cat *Catalog) *fsm.Error {
 func (cat *Catalog) checkDocumentQuota(owner string, before int) *fsm.Error {
 	used := cat.OwnerUse(owner).InflatedBytes
 	if limit := cat.Quota(owner).huntBytes(); used > before && int64(used) > limit {
-		return fsm.Errorf(fsm.BudgetExceeded,
+		return fsm.OverLimit(fsm.ReasonQuota,
 			"your quota allows %d MiB for the texts of all your hunts; delete one, or ask an admin to raise it",
 			limit>>20)
 	}

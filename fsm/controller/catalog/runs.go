@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"crypto/sha256"
+	"iter"
 	"slices"
 
 	"cairn/fsm"
@@ -31,23 +32,52 @@ func (h *Hunt) seriesSalt() [32]byte { return cmp.Or(h.Run.SeriesSalt, h.Salt) }
 // RunNumber returns the hunt's position in its series, from 1.
 func (h *Hunt) RunNumber() int { return max(h.Run.Number, 1) }
 
-// Runs returns the existing runs of a series, newest first. id is the id of any existing run, or of the series' first
+// EachRun yields the existing runs of a series, newest first. id is the id of any existing run, or of the series' first
 // run even if that has been deleted. The id of a later run that has been deleted finds nothing. A hunt that was never
 // run again is a series of one run.
-func (cat *Catalog) Runs(id fsm.HuntID) (runs []Hunt) {
+func (cat *Catalog) EachRun(id fsm.HuntID) iter.Seq[Hunt] { return groupCopies(cat.runs(id)) }
+
+// Runs collects EachRun. A series can have many thousands of runs, so it is only for rare requests.
+func (cat *Catalog) Runs(id fsm.HuntID) []Hunt { return slices.Collect(cat.EachRun(id)) }
+
+// NewestRun returns the first element of EachRun.
+func (cat *Catalog) NewestRun(id fsm.HuntID) (Hunt, bool) {
+	for h := range cat.runs(id) {
+		return *h, true
+	}
+	return Hunt{}, false
+}
+
+// AnyRun reports whether match is true for an element of EachRun. match must not modify its argument.
+func (cat *Catalog) AnyRun(id fsm.HuntID, match func(*Hunt) bool) bool {
+	for h := range cat.runs(id) {
+		if match(h) {
+			return true
+		}
+	}
+	return false
+}
+
+func (cat *Catalog) runs(id fsm.HuntID) iter.Seq[*Hunt] {
 	if h := sorted.Get(cat.hunts, id); h != nil {
 		id = h.Series()
 	}
-	if first := sorted.Get(cat.hunts, id); first != nil && first.Run.Series == "" {
-		runs = append(runs, *first)
+	return func(yield func(*Hunt) bool) {
+		for h := range sorted.Group(cat.huntIndexes[laterRunsBySeries], id, "") {
+			if !yield(h) {
+				return
+			}
+		}
+		if first := sorted.Get(cat.hunts, id); first != nil && first.Run.Series == "" {
+			yield(first)
+		}
 	}
-	for h := range sorted.Group(cat.huntIndexes[laterRunsBySeries], id, "") {
-		runs = append(runs, *h)
-	}
-	slices.SortFunc(runs, func(a, b Hunt) int { // a restored run has a new incarnation
-		return cmp.Or(cmp.Compare(b.RunNumber(), a.RunNumber()), cmp.Compare(b.Created, a.Created))
-	})
-	return runs
+}
+
+// laterRunKey orders the runs of a series by their numbers, the highest first. Two runs have the same number if a
+// deleted run was restored, so their dates decide next. Incarnations cannot, because a restore assigns a new one.
+func laterRunKey(h *Hunt) string {
+	return sorted.GroupKey(h.Run.Series, latestFirst(fsm.Time(h.RunNumber()))+latestFirst(h.Created)+string(h.ID))
 }
 
 // OtherRunsWithPrizes returns the other runs of a hunt's series that have prizes, and a digest of their documents,
@@ -78,14 +108,16 @@ func (c *CreateHunt) nextRun(cat *Catalog) (next Run, earlier *Hunt, _ *fsm.Erro
 		return Run{}, nil, fsm.Errorf(fsm.Invalid, "the run has no valid key")
 	}
 
-	runs := cat.Runs(source.ID)
-	if i := slices.IndexFunc(runs, func(h Hunt) bool { return h.Run.Key == c.RunKey }); i >= 0 {
-		return Run{}, &runs[i], nil
+	for h := range cat.runs(source.ID) {
+		if h.Run.Key == c.RunKey {
+			return Run{}, h, nil
+		}
 	}
 
+	newest, _ := cat.NewestRun(source.ID)
 	next = Run{
 		Series:     source.Series(),
-		Number:     runs[0].RunNumber() + 1,
+		Number:     newest.RunNumber() + 1,
 		Key:        c.RunKey,
 		SeriesSalt: source.seriesSalt(),
 	}

@@ -49,21 +49,33 @@ func (h *Hunt) stateBytes() int64 {
 
 func (h *Hunt) fileBytes() int64 { return (int64(h.Storage.FileMiB) + int64(h.Storage.PhotoMiB)) << 20 }
 
+// IsMeasured reports whether a hunt's Storage is recorded, because it shares a limit with the other hunts of its owner
+// or of its creator.
+func (cat *Catalog) IsMeasured(h *Hunt) bool {
+	return h.Owner != "" || (h.Creator != "" && cat.table.Level() >= 7)
+}
+
 // BudgetFor returns the Budget that a hunt should have now. The hunt need not be in the catalog yet.
 //
-// An owner's hunt gets what the owner's other hunts leave of the quota, up to Quota.huntBytes. It gets at least
-// MinBudget even if the quota is used up, so that a class can always play. A hunt keeps its current Budget if it has no
-// owner, if an admin has set the budget, or while the hunt is being restored.
+// An owner's hunt gets what the owner's other hunts leave of the quota, up to Quota.huntBytes. The hunts of a
+// creator share CreatedBytes likewise. A hunt gets at least MinBudget even if nothing is left, so that a class can
+// always play. It keeps its current Budget if it is the admin's, if an admin has set the budget, or while it is being
+// restored.
 func (cat *Catalog) BudgetFor(h *Hunt) int64 {
-	if h.Owner == "" || h.BudgetSet || h.Restoring {
+	if !cat.IsMeasured(h) || h.BudgetSet || h.Restoring {
 		return h.Budget
 	}
-	quota := cat.Quota(h.Owner)
-	others := cat.OwnerUse(h.Owner).StateBytes - h.stateBytes()
+
+	created, _ := sorted.Lookup(cat.created, h.Creator)
+	free, largest := CreatedBytes-created.bytes, int64(DefaultBudget)
+	if h.Owner != "" {
+		quota := cat.Quota(h.Owner)
+		free, largest = quota.StateBytes-cat.OwnerUse(h.Owner).StateBytes, quota.huntBytes()
+	}
 
 	// Each change of a budget is a new version of the hunt, so it changes in whole steps.
-	left := (quota.StateBytes - others) / MinBudget * MinBudget
-	return max(min(left, quota.huntBytes()), MinBudget)
+	left := (free + h.stateBytes()) / MinBudget * MinBudget
+	return max(min(left, largest), MinBudget)
 }
 
 // FileLimits returns how many bytes an owner's hunt may have in its organizers' files, and in its teams' photos. Each
@@ -74,7 +86,7 @@ func (cat *Catalog) FileLimits(h *Hunt) (files, photos int64) {
 }
 
 // RecordStorage sets the Storage of hunts, and then gives each of those hunts the Budget of BudgetFor. A hunt's version
-// is incremented only if its budget changes. The command skips a hunt that is deleted or has no owner, and is
+// is incremented only if its budget changes. The command skips a hunt that is deleted or not measured, and is
 // idempotent.
 type RecordStorage struct {
 	Hunts []HuntStorage `cbor:"1,keyasint,omitempty"`
@@ -92,7 +104,7 @@ type HuntStorage struct {
 func (c *RecordStorage) apply(t *Tx) (res Result) {
 	for _, measured := range c.Hunts {
 		old := sorted.Get(t.byIncarnation, measured.Hunt)
-		if old != nil && old.Owner != "" && old.Storage != measured.Storage {
+		if old != nil && t.IsMeasured(old) && old.Storage != measured.Storage {
 			h := *old
 			h.Storage = measured.Storage
 			t.storeHunt(&h)

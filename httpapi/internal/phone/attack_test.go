@@ -218,7 +218,7 @@ func (a *attack) sendAll(codes []string) []byte {
 				shown = append(shown, response.Body.Bytes()...)
 			}
 		}
-		return append(shown, read[json.RawMessage](a.world, "/submissions?limit=1000")...)
+		return append(shown, read[json.RawMessage](a.world, "/submissions?page_size=1000")...)
 	}
 }
 

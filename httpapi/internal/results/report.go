@@ -101,7 +101,7 @@ func (s Sheet) WriteReport(w io.Writer, doc *document.Document, teams []standing
 	for _, column := range columns {
 		header = append(header, labels.of(column))
 	}
-	titles := clueHeaders(doc)
+	titles := s.clueHeaders(doc)
 	header = append(header, titles...)
 	if hasDeletedPoints(doc) {
 		header = append(header, labels.of("deleted_points"))

@@ -100,20 +100,25 @@ func (s Sheet) WriteClues(w io.Writer, doc *document.Document, teams []standings
 	}
 
 	header := []string{"rank", "team", "name", "division", "score", "solves", "status", "started_at"}
-	return s.write(w, table{header: append(header, clueHeaders(doc)...), length: len(teams), rows: rows})
+	return s.write(w, table{header: append(header, s.clueHeaders(doc)...), length: len(teams), rows: rows})
 }
 
 // clueHeaders returns the clues' titles. Those that several clues have, as on two courses, also get the id.
-func clueHeaders(doc *document.Document) []string {
+func (s Sheet) clueHeaders(doc *document.Document) []string {
+	titleOf := doc.ClueTitle
+	if s.HidesTasks {
+		titleOf = doc.NeutralTitle
+	}
+
 	clues := doc.Clues
 	uses := map[string]int{}
 	for i := range clues {
-		uses[doc.ClueTitle(&clues[i])]++
+		uses[titleOf(&clues[i])]++
 	}
 
 	headers := make([]string, len(clues))
 	for i := range clues {
-		title := doc.ClueTitle(&clues[i])
+		title := titleOf(&clues[i])
 		if uses[title] > 1 {
 			title = fmt.Sprintf("%s (%s)", title, clues[i].ID)
 		}

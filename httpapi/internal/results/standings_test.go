@@ -8,7 +8,7 @@ import (
 )
 
 func TestClueHeaders(t *testing.T) {
-	got := clueHeaders(&document.Document{Clues: []document.Clue{
+	got := Sheet{}.clueHeaders(&document.Document{Clues: []document.Clue{
 		{ID: "a", Title: "The gate"},
 		{ID: "b"},
 		{ID: "c", Title: "Post"},

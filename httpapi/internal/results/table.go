@@ -20,6 +20,9 @@ type Sheet struct {
 	BOM      bool         // a CSV file begins with a byte order mark
 	Language language.Tag // of the spreadsheet; it decides the delimiter of a CSV file, and the order of names
 	Labels   Labels       // for a report
+
+	// HidesTasks keeps the first words of a task from naming a clue without a title, because a task may contain a code.
+	HidesTasks bool
 }
 
 // followsConsole reports whether the file is for a person, so that its rows are in the order of the console's page.

@@ -40,6 +40,7 @@ var sourceFiles = []string{
 	"cluster/hunt/webhook/*.go",
 	"cluster/worker/errors.go",
 	"fsm/controller/catalog/budget.go",
+	"fsm/controller/catalog/creators.go",
 	"fsm/controller/catalog/hunts.go",
 	"fsm/controller/catalog/invitations.go",
 	"fsm/controller/catalog/owners.go",

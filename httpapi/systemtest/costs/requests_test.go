@@ -29,6 +29,8 @@ var queryValues = map[string][]string{
 	"hunt":          {"$hunt"},
 	"lang":          {"de"},
 	"search":        {"absent"},
+	"series":        {"absent"},
+	"meta":          {"booking:absent"},
 	"owner":         {"$hunt_owner"},
 	"answer":        {"absent"},
 	"division":      {"absent"},

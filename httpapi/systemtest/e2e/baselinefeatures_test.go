@@ -72,6 +72,7 @@ const addedField = "defaults"
 // addedSettings are the settings of a hunt that the baseline lacks, each with its name in the rejection.
 var addedSettings = []struct{ feature, settings string }{
 	{"the field keep_metadata", `"keep_metadata": false`},
+	{"the field meta", `"meta": {"booking": "B-1"}`},
 	{"the field notation", `"notation": "natural"`},
 	{"the field misses", `"misses": "free"`},
 	{"the field penalties_in", `"penalties_in": "all"`},

@@ -133,13 +133,6 @@ func strongly(path string) string {
 	return path
 }
 
-func stalely(path string) string {
-	if strings.Contains(path, "?") {
-		return path + "&consistency=stale"
-	}
-	return path + "?consistency=stale"
-}
-
 // flipOneBit corrupts a file of a random node, and returns the outcome: "works", "heals" or "refuses".
 func (f *flipped) flipOneBit(n int) string {
 	f.t.Helper()
@@ -246,7 +239,7 @@ func (f *flipped) verifyStale(node int) {
 	f.t.Helper()
 	for path, want := range f.expected {
 		eventually(f.t, electWithin, f.c.Name(node)+" serves the expected data locally", func() error {
-			if status, _, body := f.c.get(node, stalely(path)); status != http.StatusOK || !bytes.Equal(body, want) {
+			if status, _, body := f.c.get(node, withConsistency(path, "stale")); status != http.StatusOK || !bytes.Equal(body, want) {
 				return fmt.Errorf("%s returned %d %.2000s\nwant\n%.2000s", path, status, body, want)
 			}
 			return nil

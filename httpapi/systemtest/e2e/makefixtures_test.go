@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,6 +30,7 @@ import (
 	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
+	"cairn/httpapi/rest"
 )
 
 const (
@@ -156,11 +158,24 @@ func (c *cluster) awaitUnloading(teamName string) {
 }
 
 // strongRead makes a request bypass the caches. A default read may count the solves of a second ago.
-func strongRead(path string) string {
-	if strings.Contains(path, "?") {
-		return path + "&consistency=strong"
+func strongRead(path string) string { return withConsistency(path, rest.Strong) }
+
+var pathParameter = regexp.MustCompile(`\{\w+\}`)
+
+// withConsistency adds the parameter consistency to a read, if its operation has that.
+func withConsistency(target string, level rest.Consistency) string {
+	path, _, hasQuery := strings.Cut(target, "?")
+	for _, op := range rest.Operations() {
+		takesIt := slices.ContainsFunc(op.Params, func(p rest.Param) bool { return p.Name == "consistency" })
+		if !takesIt || !regexp.MustCompile("^"+pathParameter.ReplaceAllString(op.Path, "[^/]+")+"$").MatchString(path) {
+			continue
+		}
+		if hasQuery {
+			return target + "&consistency=" + string(level)
+		}
+		return target + "?consistency=" + string(level)
 	}
-	return path + "?consistency=strong"
+	return target
 }
 
 func (f *fixture) keyFlag(t *testing.T) string {
@@ -386,6 +401,9 @@ func (c *cluster) download(method, path, body, to string) {
 // response returns a decoded response, or the hash of one that is not JSON.
 func (c *cluster) response(path string) (v any) {
 	c.t.Helper()
+	if strings.Contains(path, "/media/") { // the fixtures up to 2.1.0 have a parameter that a download never had
+		path = strings.TrimSuffix(path, "?team=red")
+	}
 	body := []byte(c.mustSend("GET", path, ""))
 	if json.Unmarshal(body, &v) != nil {
 		return fmt.Sprintf("%x", sha256.Sum256(body))

@@ -296,9 +296,13 @@ func TestPages(t *testing.T) {
 // its pages.
 func pages(t *testing.T, s *server, path string, size int) (rows string, n int) {
 	t.Helper()
+	var strong string
+	if strings.HasPrefix(path, "/v1/hunts/") { // the lists of the catalog are always linearizable
+		strong = "consistency=strong&"
+	}
 	for token := ""; ; {
 		var body map[string]any
-		s.must(t, &body, "GET", fmt.Sprintf("%s?consistency=strong&page_size=%d&page_token=%s", path, size, token),
+		s.must(t, &body, "GET", fmt.Sprintf("%s?%spage_size=%d&page_token=%s", path, strong, size, token),
 			apitest.Admin, "")
 		n++
 		for _, v := range body {

@@ -76,7 +76,7 @@ func (s *server) scores(t *testing.T, query string) (out []string) {
 	var h rest.History
 	var board rest.Leaderboard
 	s.must(t, &h, "GET", boardPath+"/history"+query, "", "")
-	s.must(t, &board, "GET", boardPath+query, "", "")
+	s.must(t, &board, "GET", boardPath+strings.Replace(query, "top=", "page_size=", 1), "", "")
 	for i, team := range h.History {
 		line, last := string(team.Team), rest.ScorePoint{}
 		for _, p := range team.Points {

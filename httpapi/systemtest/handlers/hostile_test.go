@@ -112,8 +112,9 @@ func TestTokenCheckConsistency(t *testing.T) {
 	for _, query := range []string{"", "?consistency=stale", "?consistency=strong"} {
 		s.must(t, nil, "GET", "/v1/hunts/maze/teams/red"+query, red, "")
 	}
-	for _, query := range []string{"", "?consistency=stale"} {
-		s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions"+query, red, `{"clue":"gate","answer":"no"}`)
+	for query, status := range map[string]int{"": 200, "?consistency=stale": 400} {
+		s.do(t, "POST", "/v1/hunts/maze/teams/red/submissions"+query, red, `{"clue":"gate","answer":"no"}`).
+			is(t, status, "a submission"+query)
 	}
 	// Each GET checks the token and then reads the team.
 	want := []engine.Consistency{

@@ -150,10 +150,12 @@ func (t *trial) checkRole(r row, column string) {
 	// Open registration invites anyone who has the hunt's id, and shows its title.
 	invited := r.String() == "POST /v1/hunts/maze/teams" || r.String() == "GET /v1/hunts/maze" ||
 		strings.HasPrefix(r.path, "/h/") || strings.HasPrefix(r.path, "/admin/")
-	invited = invited && (r.reads() || !strings.HasSuffix(column, "reader"))
 	hidden := !t.public && !slices.Contains(insiders, column) && strings.Contains(r.path, "/maze") && !invited
 	for name, via := range map[string]carrier{"bearer token": bearer, "cookie": t.cookies} {
 		if name == "cookie" && r.path == "/metrics" { // it takes only bearer tokens
+			continue
+		}
+		if name == "cookie" && strings.HasSuffix(column, "reader") { // it cannot sign in
 			continue
 		}
 		a := t.try(r, column, via)

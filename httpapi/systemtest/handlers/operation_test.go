@@ -26,7 +26,8 @@ func TestLogHidesSecrets(t *testing.T) {
 		c.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	})
 	red, _ := s.withMaze(t)
-	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions?token=hushhush", red, `{"clue":"gate","answer":"friend"}`, "Idempotency-Key", "mykey")
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions?proof=hushhush", red, `{"clue":"gate","answer":"friend"}`, "Idempotency-Key", "mykey")
+	s.do(t, "GET", "/v1/hunts/maze?token=hushhush", red, "").is(t, 400, "a token in the URL")
 	for _, word := range []string{red, apitest.Organizer, "friend", "mykey", "hushhush"} {
 		if strings.Contains(log.String(), word) {
 			t.Errorf("%q is in the log", word)

@@ -228,7 +228,7 @@ func (h *timedHunt) wantKept(team, photo, code, want string) {
 	h.t.Helper()
 	got := audit.Details(
 		audit.Flag(strings.Contains(h.try("GET", "/teams/"+team+"/timeline", "").body, "Ada"), "nickname"),
-		audit.Flag(h.try("GET", "/media/"+photo+"?team="+team, "").status == 200, "photo"),
+		audit.Flag(h.try("GET", "/media/"+photo, "").status == 200, "photo"),
 		audit.Flag(h.do(h.t, "POST", "/v1/hunts/h/join", "", `{"code":"`+code+`","dry_run":true}`).status == 200, "code"),
 	)
 	if got != want {

@@ -304,6 +304,7 @@ var readerRows = []string{
 	"GET /v1/hunts/maze/leaderboard/history",
 	"GET /v1/hunts/secret/leaderboard/history",
 	"GET /v1/hunts/maze/stats",
+	"GET /v1/hunts/maze/timeline",
 	"GET /v1/hunts/maze/teams",
 	"GET /v1/hunts/maze/teams/red",
 	"GET /v1/hunts/maze/teams/ghost",

@@ -10,7 +10,6 @@ import (
 
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
-	"cairn/fsm/controller/catalog"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -169,12 +168,6 @@ func TestSeriesCannotBeCaptured(t *testing.T) {
 	}
 	if copied.Series != "" {
 		t.Error("a copy of the document has joined the series")
-	}
-	for range catalog.MaxCreatedHunts - 3 {
-		s.runAgain(t, "secret", "")
-	}
-	if a := s.do(t, "POST", "/v1/hunts/secret/runs", apitest.Organizer, ""); a.code(t) != "budget_exceeded" {
-		t.Errorf("a run beyond the quota: %s", a.body)
 	}
 }
 

@@ -177,7 +177,7 @@ func TestHTTP2SlowBufferedBatch(t *testing.T) {
 				io.WriteString(lines, batchLine(key, "red", "gate", key))
 			}
 		}()
-		out, err := io.ReadAll(newTLSServer(t, 10).client(t)("POST", batchURL+"?proxied", apitest.Organizer, body).Body)
+		out, err := io.ReadAll(newTLSServer(t, 10).client(t)("POST", batchURL+"#proxied", apitest.Organizer, body).Body)
 		if strings.Count(string(out), "incorrect") != 3 || err != nil {
 			t.Errorf("%s %v", out, err)
 		}

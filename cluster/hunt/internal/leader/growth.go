@@ -100,7 +100,7 @@ func (sm *StorageMeter) AdmitGrowth(
 	st := sm.meta.State()
 	quota := st.Quota(h.Owner).StateBytes
 	if cmd.Kind == kindImport && st.OwnerUse(h.Owner).StateBytes >= quota {
-		return nil, fsm.Errorf(fsm.BudgetExceeded,
+		return nil, fsm.OverLimit(fsm.ReasonQuota,
 			"your quota allows %d MiB for the teams of all your hunts; delete one, or ask an admin to raise it",
 			quota>>20)
 	}

@@ -18,8 +18,8 @@ import (
 	"cairn/fsm/partition"
 )
 
-// StorageMeter reports to the controller what the hunts of owners store; see catalog.RecordStorage. It is safe for
-// concurrent use.
+// StorageMeter reports to the controller what hunts store; see catalog.Catalog.IsMeasured. It is safe for concurrent
+// use.
 type StorageMeter struct {
 	engine engine.Engine
 	meta   engine.Metadata
@@ -70,15 +70,15 @@ func localStorage(m *partition.Machine, ref fsm.HuntRef, factor int64) (_ catalo
 }
 
 // StorageUnrecorded reports whether a StorageMeter has yet to record what a small hunt stores in m.
-func StorageUnrecorded(m *partition.Machine, entry *catalog.Hunt) bool {
-	if entry.Owner == "" {
+func StorageUnrecorded(st *controller.State, m *partition.Machine, entry *catalog.Hunt) bool {
+	if !st.IsMeasured(entry) {
 		return false
 	}
 	local, loaded := localStorage(m, compiled.RefOf(entry), 1)
 	return loaded && local != entry.Storage
 }
 
-// Record reports the storage of owners' hunts in the partitions that this node leads. It reports a hunt if the
+// Record reports the storage of measured hunts in the partitions that this node leads. It reports a hunt if the
 // hunt's storage has changed, or if the hunt should get a larger budget.
 //
 // A hunt's budget is lowered only when that hunt's own storage changes. Each change of a budget is a new version, so an
@@ -92,9 +92,10 @@ func (sm *StorageMeter) Record(ctx context.Context) {
 	for _, r := range sm.engine.Replicas() {
 		if r.Leads() {
 			for _, entry := range compiled.LoadedHunts(r, st) {
-				if job := measureJob(entry.Owner); job != "" && entry.Layout.Small {
+				if measured := st.IsMeasured(&entry); measured && entry.Layout.Small {
 					small = append(small, huntPart{r, &entry})
-				} else if job != "" {
+				} else if measured {
+					job := measureJob(entry.Tenant())
 					spread[job] = append(spread[job], huntPart{r, &entry})
 					led[storageKey{r.ID(), entry.Incarnation}] = true
 				}
@@ -117,7 +118,7 @@ func (sm *StorageMeter) Record(ctx context.Context) {
 	}
 }
 
-// measureJob is the owner whose spread hunts a task measures.
+// measureJob is the tenant whose spread hunts a task measures.
 type measureJob string
 
 // huntPart is what one replica holds of a hunt.
@@ -160,7 +161,7 @@ func (sm *StorageMeter) newStorageRound(st *controller.State, reads int) *storag
 
 // visit adds a hunt to the command if its storage has changed, or it is due a larger budget.
 func (s *storageRound) visit(ctx context.Context, r engine.Replica, entry *catalog.Hunt) {
-	if entry.Owner == "" || entry.Restoring || len(s.cmd.Hunts) >= maxRecordedHunts {
+	if !s.state.IsMeasured(entry) || entry.Restoring || len(s.cmd.Hunts) >= maxRecordedHunts {
 		return
 	}
 	if total := s.measure(ctx, r, entry); total != entry.Storage || s.state.BudgetFor(entry) > entry.Budget {

@@ -41,7 +41,10 @@ func huntList(a *command.App) *cobra.Command {
 	})
 	var newest bool
 	f := c.Cmd.Flags()
-	f.StringVar(&c.Params.Search, "search", "", "list only hunts whose id or title contains `TEXT`")
+	f.StringVar(&c.Params.Search, "search", "", "list only hunts whose id, title or run name contains `TEXT`")
+	f.StringVar(&c.Params.State, "state", "", "list only hunts in this `STATE`: draft, open, paused or closed")
+	f.StringVar((*string)(&c.Params.Series), "series", "", "list only this `HUNT` and its later runs")
+	f.StringVar(&c.Params.Meta, "meta", "", "list only hunts whose meta has this `KEY:VALUE`")
 	f.BoolVar(&newest, "newest", false, "list the newest first, instead of by id")
 	f.IntVarP(&c.Cmd.Limit, "limit", "n", 0, "list only the first `N` hunts")
 	c.Cmd.Before = func([]string) error {
@@ -52,12 +55,12 @@ func huntList(a *command.App) *cobra.Command {
 	}
 
 	return c.Print(func(p *term.Page, hunts *rest.Hunts) {
-		t := term.NewTable("=ID", "TITLE", "STATE", ">VERSION", "PUBLIC", "=STARTS", "=ENDS")
+		t := term.NewTable("=ID", "TITLE", "RUN", "STATE", ">VERSION", "PUBLIC", "=STARTS", "=ENDS")
 		for _, h := range hunts.Hunts {
-			t.Add(h.ID, h.Title, scheduleState(&h), strconv.FormatUint(h.Version, 10), h.Public,
+			t.Add(h.ID, h.Title, term.OrDash(h.RunName), scheduleState(&h), strconv.FormatUint(h.Version, 10), h.Public,
 				show.Time(h.StartsAt), show.Time(h.EndsAt))
 		}
-		p.Table(t)
+		p.Table(t.WithoutEmpty("RUN"))
 	})
 }
 

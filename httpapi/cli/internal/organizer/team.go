@@ -3,6 +3,7 @@ package organizer
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"strings"
 	"sync"
 
@@ -23,7 +24,7 @@ func teamCommand(a *command.App) *cobra.Command {
 const kindUsage = "`KIND`: normal, test (can play before the start, never listed) or guest (listed without a rank)"
 
 func teamAdd(a *command.App) *cobra.Command {
-	var startsAt, limit string
+	var startsAt, limit, meta string
 	var created bool
 	c := command.NewCall(a, rest.CreateTeam, &cobra.Command{
 		Use:     "add HUNT TEAM",
@@ -42,10 +43,17 @@ func teamAdd(a *command.App) *cobra.Command {
 	f.StringSliceVar(&c.Body.Categories, "categories", nil, "the `IDS` of its categories, separated by commas")
 	f.StringVar(&startsAt, "starts-at", "", startsAtUsage)
 	f.StringVar(&limit, "time-limit", "", timeLimitUsage)
+	f.StringVar(&meta, "meta", "", "your own data about the team, as a `JSON` object")
 
 	c.Cmd.Options = []client.Option{client.SaveCreated(&created)}
 	c.Cmd.Before = func([]string) error {
 		c.Body.Name = cmp.Or(c.Body.Name, string(c.Body.ID))
+		if meta != "" {
+			if !json.Valid([]byte(meta)) {
+				return command.Usagef(`--meta must be JSON, as in '{"ticket": "T-17"}'`)
+			}
+			c.Body.Meta = new(json.RawMessage(meta))
+		}
 		if err := setOwnClock(&c.Body, startsAt, limit); err != nil {
 			return command.Usagef("%v", err)
 		}

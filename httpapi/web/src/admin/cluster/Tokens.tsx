@@ -37,6 +37,7 @@ const tones = {
   admin: 'accent',
   organizer: 'info',
   creator: 'info',
+  reader: 'neutral',
   judge: 'good',
   display: 'neutral',
   join: 'neutral',
