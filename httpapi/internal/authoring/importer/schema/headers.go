@@ -143,7 +143,9 @@ func meaningOfWords(words []string) Meaning {
 
 	// "Question image" is an image, and "Category name" a category.
 	for _, m := range parts {
-		if m != ID && (consists(m, Prompt) && m != Prompt || consists(m) || m == Round && consists(m, Title)) {
+		isOfQuestion := m != Prompt && consists(m, Prompt)
+		namesRound := m == Round && consists(m, Title)
+		if m != ID && (consists(m) || isOfQuestion || namesRound) {
 			return m
 		}
 	}
