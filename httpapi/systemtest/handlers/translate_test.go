@@ -28,7 +28,7 @@ func TestTranslatedMessages(t *testing.T) {
 		{"/v1/hunts:validate", cycle, `\"Gate\" needs b needs`, "„Gate“ braucht b braucht „Gate“"},
 		{"/v1/hunts", cycle, "has a dependency cycle", `"localized_detail":"die Aufgaben setzen einander`},
 		{"/v1/hunts:rehearse", `{"document": ` + hunt + `}`, "attempts at “Gate”", "Versuche bei „Gate“"},
-		{"/v1/imports?name=a.csv", "task,answer,points\n,x,1.5\n", `"item":"line 2"`, `"item":"Zeile 2"`},
+		{"/v1/imports?name=a.csv", "task,answer,points\n,x,many\n", `"item":"line 2"`, `"item":"Zeile 2"`},
 		{"/v1/team-imports", "Ada\nAda", "Line 1 has the same name", "Zeile 1 hat denselben Namen"},
 		{"/v1/team-imports", "team,name\na,", "the name is empty", "kein Name sein: der Name ist leer"},
 		{"/v1/hunts/h/teams", `{"name": ""}`, "the name is empty", "der Name ist leer"},

@@ -84,10 +84,8 @@ func (b iofReader) read(root *decode.Node) error {
 	// A file without courses is a plain list of controls, each of which becomes a clue.
 	for _, c := range controls {
 		switch {
-		case len(courses) == 0 && len(b.Clues) == rules.MaxClues:
-			c.Ignored = true
-			b.Notes.Add(decode.Named("Control "+c.code), "not imported, because a hunt has at most %d clues",
-				rules.MaxClues)
+		case len(b.Clues) > rules.MaxClues: // the import fails
+			return nil
 		case len(courses) == 0:
 			controlClue := b.NewClue(c.Node, c.code, "Control "+c.code, decode.ItemName{})
 			b.addVisit(controlClue, visit{kind: "Control", controls: []*control{c}})
