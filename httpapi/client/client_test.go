@@ -231,7 +231,7 @@ func TestRetries(t *testing.T) {
 		return err
 	}
 	bare := func(c *client.Client) error {
-		_, err := client.Call(context.Background(), c, rest.CreateToken, nil, rest.NewToken{})
+		_, err := client.Call(context.Background(), c, rest.SetHuntState, rest.HuntPath{Hunt: "h"}, rest.HuntState{})
 		return err
 	}
 	for _, tt := range []struct {

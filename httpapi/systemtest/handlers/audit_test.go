@@ -98,6 +98,7 @@ func TestEveryRouteIsAudited(t *testing.T) {
 	several := map[string]uint64{"importArchive": 2, "importResults": 20, "rejudgeHunt": 2, "restoreHunt": 2} // changes
 	several["decideLatePlay"] = 2
 	several["acceptClaimedTimes"] = 2
+	several["changeHunt"] = 2
 	several["resetHunt"] = 3
 	several["deleteOwner"] = 2
 	var (

@@ -98,6 +98,7 @@ GET H/inbox/$PHOTO
 POST H/inbox/$PHOTO/reject {"reason": "We cannot see the statue."}
 POST H/inbox/$PHOTO/reopen
 POST H/inbox/$PHOTO/accept {"bonus": 5, "text": "Very lifelike."}
+-POST H/inbox/$PHOTO/reopen
 POST H/inbox:decide {"decisions": [{"item": "$PHOTO", "accept": {"bonus": 5, "text": "Very lifelike."}}]}
 POST H/inbox/$PHOTO/hide
 POST H/inbox/$PHOTO/unhide

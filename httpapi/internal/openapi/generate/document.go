@@ -323,7 +323,7 @@ func headerRefs(names ...string) map[string]*huma.Header {
 
 // tags are the sections of the reference, in order. No path matches two of them.
 var tags = []struct{ name, paths, description string }{
-	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/reset|/pauses|/texts|/budget|/runs|/copies)?|templates.*|addresses)`, "Create and edit hunts."},
+	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/changes|/reset|/pauses|/texts|/budget|/runs|/copies)?|templates.*|addresses)`, "Create and edit hunts."},
 	{"Trash", `.*/(un)?trash`, "Delete hunts so that they can be restored."},
 	{"Teams", `.*/starts|.*/teams(:batch|:shift|/\{team\}(/token|/join_code|/reset)?)?|.*/(print|sheets).*`, "Register and manage teams."},
 	{"Sessions", `.*/(join|runs:find|session|session/oidc.*|whoami|colleagues.*|invitations.*)`, "Sign players and staff in."},
