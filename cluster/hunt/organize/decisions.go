@@ -80,7 +80,8 @@ func (s *Inbox) AcceptWaiting(ctx context.Context, session *access.Session, team
 		if item.State != view.ItemOpen || sharedAtOnce || item.Media == "" || !slices.Contains(files, item.Media) {
 			continue
 		}
-		if _, err := s.Decide(ctx, session, rand.Text(), item.ID(), game.Decide{Action: game.ActionAccept}); err != nil {
+		accept := game.Decide{Action: game.ActionAccept}
+		if _, err := s.Decide(ctx, session, rand.Text(), item.ID(), accept); err != nil {
 			return err
 		}
 	}

@@ -103,7 +103,8 @@ func TestChangeOutlastsItsClient(t *testing.T) {
 			return nil
 		}
 
-		r := httptest.NewRequestWithContext(ctx, "POST", "/v1/hunts/h/changes", strings.NewReader(withTimes(postponement)))
+		body := strings.NewReader(withTimes(postponement))
+		r := httptest.NewRequestWithContext(ctx, "POST", "/v1/hunts/h/changes", body)
 		r.Header.Set("Authorization", "Bearer "+apitest.Organizer)
 		r.Header.Set("Content-Type", "application/json")
 		h.ServeHTTP(httptest.NewRecorder(), r)
