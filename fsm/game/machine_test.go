@@ -159,6 +159,10 @@ func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *mode
 	history := slices.Clone(team.subs)
 	slices.Reverse(history)
 	got, err := m.Submissions(id, h.inc, team.ID, 0, len(history)+1)
+	for i := range got {
+		// The model has the responses, which lack these marks. TestListsAfterCorrection checks the marks.
+		got[i].Accepted, got[i].Revoked = false, false
+	}
 	if err != nil || (!reflect.DeepEqual(got, history) && len(got)+len(history) > 0) {
 		t.Fatalf("history %+v, %v, want %+v", got, err, history)
 	}

@@ -15,7 +15,7 @@ func TestEveryTextIsErasedOrKept(t *testing.T) {
 	kept := strings.Fields(`registered.name registered.division patched.name patched.division patched.meta
 		submitted.reply hintTaken.hint adjusted.reason undone.reason decided.Token decided.Name
 		lateRecorded.clue lateRecorded.hint prizeRecorded.prize prizeRecorded.list
-		registered.categories patched.categories`)
+		registered.categories patched.categories registered.meta`)
 	h := populated(t, 1, 1).hunt("h", 1)
 	all := Erase{Photos: true, Positions: true, Nicknames: true, Questions: true, Typed: h.Durable.Dict}
 	var check func(event, field string, v reflect.Value)
