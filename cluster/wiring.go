@@ -315,6 +315,7 @@ func (n *Node) warnings() []condition.Warning {
 	warnings = append(warnings, n.replicas.Warnings()...)
 	warnings = append(warnings, n.oldImageWarnings()...)
 	warnings = append(warnings, n.admin.Warnings()...)
+	warnings = append(warnings, n.hooks.Warnings()...)
 	if n.conf.Warnings != nil {
 		warnings = append(warnings, n.conf.Warnings()...)
 	}

@@ -242,8 +242,10 @@ func listTokens(c *call, p rest.Page, _ rest.None) (*rest.Tokens, error) {
 // countDependents returns the dependents of each of the tokens that has any, by its id.
 func (c *call) countDependents(tokens []catalog.Token) map[string]*rest.Dependents {
 	counts := map[string]*rest.Dependents{}
-	for creator, n := range c.game.Webhooks.CountByCreator() {
-		counts[creator] = &rest.Dependents{Webhooks: n}
+	for i := range tokens {
+		if n := c.game.Webhooks.CountCreatedBy(tokens[i].ID); n > 0 {
+			counts[tokens[i].ID] = &rest.Dependents{Webhooks: n}
+		}
 	}
 
 	visited := len(tokens)

@@ -112,6 +112,8 @@ func (c *call) localizeBody(body any) {
 		for i, check := range body.Checked {
 			localize(&body.Checked[i].Text, check.Spans)
 		}
+	case *rest.Webhook:
+		body.Failure, _ = t.Text(webhook.FailureMessage(body.Failure))
 	case *rest.Webhooks:
 		for i, w := range body.Webhooks {
 			body.Webhooks[i].Failure, _ = t.Text(webhook.FailureMessage(w.Failure))

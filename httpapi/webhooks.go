@@ -9,11 +9,14 @@ import (
 var webhookRoutes = []route{
 	bind(rest.CreateWebhook, createWebhook),
 	bind(rest.ListWebhooks, listWebhooks),
+	bind(rest.TakeOverWebhook, takeOverWebhook),
 	bind(rest.DeleteWebhook, deleteWebhook),
 }
 
 func createWebhook(c *call, _ rest.HuntPath, in rest.NewWebhook) (*rest.Webhook, error) {
-	w, created, err := c.game.Webhooks.Add(c.Ctx, c.session, c.key, in.URL, in.Events)
+	w, created, err := c.game.Webhooks.Add(c.Ctx, c.session, c.key, webhook.Subscription{
+		URL: in.URL, Types: in.Events, AllRuns: in.AllRuns,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -31,6 +34,14 @@ func listWebhooks(c *call, _ rest.HuntPath, _ rest.None) (*rest.Webhooks, error)
 	return &rest.Webhooks{Webhooks: show.List(list, restWebhook)}, nil
 }
 
+func takeOverWebhook(c *call, p rest.WebhookPath, _ rest.None) (*rest.Webhook, error) {
+	w, err := c.game.Webhooks.TakeOver(c.Ctx, c.session, p.Webhook)
+	if err != nil {
+		return nil, err
+	}
+	return new(restWebhook(w)), nil
+}
+
 func deleteWebhook(c *call, p rest.WebhookPath, _ rest.None) (*rest.None, error) {
 	return nil, c.game.Webhooks.Remove(c.Ctx, c.session, p.Webhook)
 }
@@ -42,9 +53,12 @@ func restWebhook(w *webhook.Webhook) rest.Webhook {
 		URL:          w.URL,
 		Events:       w.Types,
 		Created:      w.Created,
+		AllRuns:      w.AllRuns,
 		Delivered:    w.Delivered,
 		DeliveredAt:  show.Time(w.DeliveredAt),
 		Failure:      w.Failure,
 		FailingSince: show.Time(w.FailingSince),
+		RetryAt:      show.Time(w.RetryAt),
+		Stopped:      w.Stopped,
 	}
 }

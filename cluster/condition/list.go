@@ -106,6 +106,8 @@ var (
 	ErasureOverdue = declare("erasure_overdue", SeverityWarning, "CairnErasureOverdue", "Erasure is overdue",
 		"Cairn erases it once it has run for an hour past the date; shorter runs add up. If the clock is wrong, "+
 			"set it now.")
+	WebhookFailing = declare("webhook_failing", SeverityWarning, "CairnWebhookFailing", "A webhook is failing",
+		"Its events are kept. Repair the receiver, or delete the webhook.")
 )
 
 // Backups.

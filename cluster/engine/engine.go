@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/condition"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -215,6 +216,9 @@ type Replica interface {
 	Leads() bool
 	// View calls f while no entry is being applied. f must not retain the machine.
 	View(f func(*partition.Machine))
+	// TakeChanged returns the hunts in which a team has changed since the previous call, so it can have only one
+	// caller. If those hunts are unknown, as at first and after a snapshot or a split, it returns all loaded hunts.
+	TakeChanged() []fsm.HuntRef
 	// Propose commits a command as it is, without admission, routing or
 	// Hooks.Prepare. A rejection by the state machine, such as partition.ErrUnloaded, is in the result.
 	Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error)
@@ -259,6 +263,8 @@ type Hooks interface {
 	LacksMemory() bool
 	// OverdueHunt returns a hunt with data that this node should have erased by now, or "". It must not block.
 	OverdueHunt() fsm.HuntID
+	// Warnings returns the application's other conditions on this node. It must not block.
+	Warnings() []condition.Warning
 }
 
 // Preparation lets commands that were forwarded in one batch share their waits,

@@ -6,12 +6,14 @@ import (
 	"log/slog"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/condition"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/leader"
 	"cairn/cluster/hunt/organize"
 	"cairn/cluster/hunt/standings"
+	"cairn/cluster/hunt/webhook"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -27,6 +29,7 @@ type hooks struct {
 	aggregates  *aggregate.Server
 	snapshots   *standings.Snapshots
 	privacy     *organize.Privacy
+	webhooks    *webhook.Service
 	maintenance []func(context.Context)
 	log         *slog.Logger
 }
@@ -42,6 +45,7 @@ func (s *Service) Hooks() engine.Hooks {
 		aggregates: s.aggregates,
 		snapshots:  s.snapshots,
 		privacy:    s.Privacy,
+		webhooks:   s.Webhooks,
 		log:        s.log,
 		maintenance: []func(context.Context){
 			s.Webhooks.Maintain,
@@ -242,7 +246,7 @@ func (k *hooks) NextWork(m *partition.Machine, ref fsm.HuntRef) fsm.Time {
 
 	next := now // after a panic, the hunt stays loaded
 	engine.Completes(k.log, ref.ID, func() {
-		if !leader.StorageUnrecorded(st, m, &entry) {
+		if !leader.StorageUnrecorded(st, m, &entry) && !k.webhooks.Unreported(m, &entry) {
 			next = game.NewReader(m, ref).NextWork(now, st.RetentionStart(ref.ID, now))
 		}
 	})
@@ -259,6 +263,9 @@ func (k *hooks) Maintain(ctx context.Context) {
 
 // OverdueHunt implements engine.Hooks.
 func (k *hooks) OverdueHunt() fsm.HuntID { return k.privacy.OverdueHunt() }
+
+// Warnings implements engine.Hooks.
+func (k *hooks) Warnings() []condition.Warning { return k.webhooks.Warnings() }
 
 // Query implements engine.Hooks.
 func (k *hooks) Query(ctx context.Context, view engine.ViewFunc, query []byte) (resp []byte, _ error) {

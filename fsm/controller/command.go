@@ -62,7 +62,7 @@ func Urgent(c Command) bool {
 	case *catalog.CreateToken, *catalog.CreateSession, *catalog.RenewSession:
 		return false
 	case *Audited, *catalog.ForgetDeleted, *catalog.RecordStorage, *catalog.SetWebhookProgress,
-		*table.RegisterSnapshots:
+		*catalog.WakeWebhooks, *table.RegisterSnapshots:
 		return false // bookkeeping
 	}
 	return true

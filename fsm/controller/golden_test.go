@@ -209,6 +209,13 @@ func goldenCommands() []Command {
 		},
 		&table.RecordBackupFailure{Failure: table.BackupFailure{ID: "b2", At: now, Node: "01NODE", Cause: "disk full"}},
 		&catalog.SetWebhookProgress{ID: "w1", Progress: []byte("progress")},
+		&catalog.AddWebhook{Webhook: catalog.Webhook{ID: "w2", Hunt: 9, Series: "h"}},
+		&catalog.TakeOverWebhook{ID: "w1", Creator: "t2"},
+		&catalog.WakeWebhooks{Hunts: []catalog.Wake{{Hunt: 9, Mark: 7}}},
+		&catalog.SetWebhookProgress{
+			ID: "w1", Stop: true,
+			Hunts: []catalog.HuntProgress{{Hunt: 9, Cursors: []byte("cursors"), Finished: true, Woken: 5}},
+		},
 	}
 }
 

@@ -42,6 +42,7 @@ const (
 	tagAudit     uint8 = 12
 	tagSessions  uint8 = 13
 	tagOwner     uint8 = 14
+	tagDelivery  uint8 = 15
 	tagEnd       uint8 = 255
 )
 
@@ -83,6 +84,7 @@ func (s *State) sections() []record.Section {
 		tagAudit:     auditSection(&s.audit),
 		tagSessions:  c.Sessions,
 		tagOwner:     c.Owners,
+		tagDelivery:  c.Deliveries,
 	}
 }
 

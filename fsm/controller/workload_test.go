@@ -171,11 +171,27 @@ func (r *random) anyCommand(s *State) Command {
 		c.Member.Level = feature.Latest - 1
 		return c
 	}
-	kinds := []func(*State) Command{r.accessCommand, r.huntCommand, r.clusterCommand, r.ownerCommand, r.rare, r.file}
+	kinds := []func(*State) Command{
+		r.accessCommand, r.huntCommand, r.clusterCommand, r.ownerCommand, r.rare, r.file, r.webhookCommand,
+	}
 	if n := r.n(2 * len(kinds)); n < len(kinds) {
 		return kinds[n](s)
 	}
 	return r.command(s)
+}
+
+// webhookCommand generates the commands of webhooks that the model lacks.
+func (r *random) webhookCommand(s *State) Command {
+	h, _ := s.Hunt(r.hunt())
+	id := fmt.Sprint("w", r.n(3))
+	woken := s.Delivery(id, h.Incarnation).Woken
+	progress := catalog.HuntProgress{Hunt: h.Incarnation, Woken: woken, Finished: r.often(2)}
+	return []Command{
+		&catalog.AddWebhook{Webhook: catalog.Webhook{ID: id, Hunt: h.Incarnation, Series: h.Series()}},
+		&catalog.TakeOverWebhook{ID: id, Creator: r.token().ID},
+		&catalog.WakeWebhooks{Hunts: []catalog.Wake{{Hunt: h.Incarnation, Mark: uint64(r.n(3))}}},
+		&catalog.SetWebhookProgress{ID: id, Hunts: []catalog.HuntProgress{progress}, Stop: !r.often(10)},
+	}[r.n(4)]
 }
 
 // file generates a command that stores a document.

@@ -30,6 +30,13 @@ var gated = map[string][]string{
 	"meta on a new team":                {"game.CreateTeam.Meta", "game.registered.meta"},
 	"a search for a run's name or meta": {"catalog.Listing.Labels"},
 
+	"a webhook for all runs": {"catalog.Webhook.Series"},
+	"taking over a webhook":  {"catalog.TakeOverWebhook"},
+	"a webhook that rests or stops": {
+		"catalog.Delivery", "catalog.WakeWebhooks", "catalog.Webhook.Stopped", "catalog.SetWebhookProgress.Hunts",
+		"catalog.SetWebhookProgress.Stop", "webhook.Progress.RetryAt",
+	},
+
 	"a visitor that keeps its prize": {"game.tokenRotated.keepsToken"},
 	"keeping the date of an erasure": {
 		"catalog.Hunt.Returned", "catalog.Hunt.GraceEnded", "catalog.Hunt.Closed", "catalog.AdvanceHunt.Returned",

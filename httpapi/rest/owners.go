@@ -129,7 +129,7 @@ type Quota struct {
 	FileBytes   int64 `json:"file_bytes"`  // of the files and photos of all its hunts
 	Listed      bool  `json:"listed"`      // its public hunts are on the home page
 	Interactive bool  `json:"interactive"` // its clues may have interactive pages
-	Webhooks    bool  `json:"webhooks"`    // its hunts may have 10 webhooks together
+	Webhooks    bool  `json:"webhooks"`    // its hunts may have 10 webhooks together, not counting closed hunts
 	// Rate is the requests per second of all its tokens on each node. Organizers share one half, and judges and
 	// displays the other.
 	Rate          int   `json:"rate"`

@@ -27,8 +27,8 @@ type HuntTimelineParams struct {
 // HuntTimeline is a page of the events of all teams.
 type HuntTimeline struct {
 	Events        []TimelineEvent `json:"events"`          // each team's in order
-	NextPageToken string      `json:"next_page_token"` // always present; pass it as page_token for what is new
-	HasMore       bool        `json:"has_more"`        // further events may be ready; otherwise wait before the next request
+	NextPageToken string          `json:"next_page_token"` // always present; pass it as page_token for what is new
+	HasMore       bool            `json:"has_more"`        // further events may be ready; otherwise wait before the next request
 
 	// Restarted means that a restore, an import, accepted claims or a repair of the hunt's times has changed the past.
 	// Discard what you have read: this page is the first again.

@@ -9,10 +9,10 @@ import (
 var (
 	CreateWebhook = declare[HuntPath, NewWebhook, Webhook](Operation{
 		ID: "createWebhook", Method: "POST", Path: huntPath + "/webhooks", Access: permission.Organize,
-		Summary: "Send solves, finishes and inbox items to a URL",
+		Summary: "Send a hunt's events to a URL",
 		Doc: "The response has the secret with which the receiver verifies signatures. Webhooks ignore the " +
-			"freeze, and report no revoked solve. A webhook ends when the token that created it is revoked or " +
-			"expires.",
+			"freeze. A webhook ends when the token that created it is revoked or expires, unless another token " +
+			"has taken it over.",
 		Errors:   []fsm.Kind{fsm.KeyReused},
 		Statuses: createdOnce, Keyed: true, Fresh: true, GrantsAccess: true,
 		Sample: `{"url": "https://example.org/hook", "events": ["clue.solved"]}`,
@@ -20,7 +20,16 @@ var (
 	ListWebhooks = declare[HuntPath, None, Webhooks](Operation{
 		ID: "listWebhooks", Method: "GET", Path: huntPath + "/webhooks", Access: permission.Organize,
 		Summary: "List webhooks with the state of their deliveries",
+		Doc:     "A webhook for all runs is listed in each run, but only to a token that organizes every run.",
 		Fresh:   true,
+	})
+	TakeOverWebhook = declare[WebhookPath, None, Webhook](Operation{
+		ID: "takeOverWebhook", Method: "POST", Path: huntPath + "/webhooks/{webhook}/takeover",
+		Access:  permission.Organize,
+		Summary: "Tie a webhook to the caller's token, and resume it",
+		Doc: "Call it with a new token before the old token is revoked. Both must have the same owner. The " +
+			"webhook keeps its secret and its undelivered events. If it has stopped, it continues.",
+		Fresh: true, GrantsAccess: true,
 	})
 	DeleteWebhook = declare[WebhookPath, None, None](Operation{
 		ID: "deleteWebhook", Method: "DELETE", Path: huntPath + "/webhooks/{webhook}", Access: permission.Organize,
@@ -40,6 +49,8 @@ type WebhookPath struct {
 type NewWebhook struct {
 	URL    string   `json:"url"`                                                                          // http or https, at a public address unless the operator allows others
 	Events []string `json:"events,omitempty" enum:"clue.solved,team.finished,inbox.created,team.changed"` // the types to send; the default is all but team.changed
+
+	AllRuns bool `json:"all_runs,omitempty"` // covers the hunt's present and future runs; needs a token that organizes every run
 }
 
 // Webhook is a subscription to a hunt's events, with the state of its deliveries.
@@ -50,10 +61,14 @@ type Webhook struct {
 	Secret  string   `json:"secret,omitempty"`                                                   // the key of the signatures; present only when it is created
 	Created fsm.Time `json:"created_at"`                                                         // earlier events are not sent
 
+	AllRuns bool `json:"all_runs,omitempty"` // it covers all runs of the hunt
+
 	Delivered    uint64    `json:"delivered"`               // the number of requests that the receiver has confirmed
 	DeliveredAt  *fsm.Time `json:"delivered_at,omitempty"`  // when it confirmed the latest
 	Failure      string    `json:"failure,omitempty"`       // why the latest attempt failed; absent if it did not
 	FailingSince *fsm.Time `json:"failing_since,omitempty"` // when the first of the current failures happened
+	RetryAt      *fsm.Time `json:"retry_at,omitempty"`      // the receiver has asked for no request before this time
+	Stopped      bool      `json:"stopped,omitempty"`       // the receiver has responded with 410; takeOverWebhook resumes the webhook
 }
 
 // Webhooks lists a hunt's webhooks.

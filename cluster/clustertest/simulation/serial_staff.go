@@ -139,7 +139,7 @@ func (o *staff) signIn() {
 func (o *staff) subscribe() {
 	var w *webhook.Webhook
 	o.must("add a webhook", o.as, func(ctx context.Context, s *gameSession) (err error) {
-		w, _, err = s.game.Webhooks.Add(ctx, s.Session, "key", "https://example.com/", nil)
+		w, _, err = s.game.Webhooks.Add(ctx, s.Session, "key", webhook.Subscription{URL: "https://example.com/"})
 		return err
 	})
 

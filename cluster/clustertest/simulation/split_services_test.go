@@ -28,6 +28,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/internal/replica"
+	"cairn/cluster/hunt/webhook"
 	"cairn/fsm"
 	"cairn/store"
 )
@@ -182,7 +183,8 @@ func TestWebhookFollowsSplits(t *testing.T) {
 		s.do("add a webhook", func(ctx context.Context) error {
 			organizer, err := organizerOf(ctx, s.live(0))
 			if err == nil {
-				_, _, err = organizer.game.Webhooks.Add(ctx, organizer.Session, "k", server.URL, nil)
+				sub := webhook.Subscription{URL: server.URL}
+				_, _, err = organizer.game.Webhooks.Add(ctx, organizer.Session, "k", sub)
 			}
 			return err
 		})

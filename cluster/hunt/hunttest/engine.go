@@ -19,7 +19,9 @@ import (
 	"crypto/sha256"
 	"hash/crc32"
 	"log/slog"
+	"maps"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
@@ -76,19 +78,26 @@ type Engine struct {
 	lagging   *controller.State // see Lag
 	calls     map[string]int
 
-	subscribers subscribers
-	changed     chan struct{} // see await
+	subscribers  subscribers
+	changedHunts map[fsm.HuntRef]bool // see TakeChanged
+	changed      chan struct{}        // see await
 }
 
 // NewEngine returns an engine without hunts. It calls attach as a node would.
 func NewEngine(attach func(engine.Engine) engine.Hooks) *Engine {
+	return NewEngineAt(feature.Latest, attach)
+}
+
+// NewEngineAt is NewEngine with a feature level for the controller. The partition is always at the latest level.
+func NewEngineAt(level feature.Level, attach func(engine.Engine) engine.Hooks) *Engine {
 	e := &Engine{controller: controller.New(), now: Start, calls: map[string]int{}}
+	e.changedHunts = map[fsm.HuntRef]bool{}
 	e.turns = admission.NewTurns(2, nil)
 	e.Clock = func() fsm.Time { return e.now + 1000 }
 	_, err := e.applyController(&controller.Bootstrap{
 		Cluster:    "test",
 		Now:        Start,
-		Member:     table.Member{ID: "n1", Name: "n1", Address: "n1:7400", Level: feature.Latest},
+		Member:     table.Member{ID: "n1", Name: "n1", Address: "n1:7400", Level: level},
 		Partitions: 1,
 		Settings:   table.Settings{NodeTimeout: 1, ReassignAfter: 1},
 	})
@@ -321,6 +330,9 @@ func (e *Engine) apply(cmd *partition.Command) partition.Result {
 	for _, s := range e.subscribers {
 		s.add(e.partition.Changes())
 	}
+	for _, c := range e.partition.Changes() {
+		e.changedHunts[c.Hunt] = true
+	}
 
 	// In a cluster, a small hunt that outgrows its home slot is spread in the background. Here it is spread at once.
 	for ref, layout := range e.partition.Layouts() {
@@ -421,6 +433,13 @@ func (r replica) View(f func(*partition.Machine)) {
 	r.e.mu.Lock()
 	defer r.e.mu.Unlock()
 	f(r.e.partition)
+}
+
+func (r replica) TakeChanged() []fsm.HuntRef {
+	r.e.mu.Lock()
+	defer r.e.mu.Unlock()
+	defer clear(r.e.changedHunts)
+	return slices.Collect(maps.Keys(r.e.changedHunts))
 }
 
 func (r replica) Propose(_ context.Context, cmd *partition.Command) (partition.Result, error) {

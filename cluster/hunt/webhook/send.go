@@ -21,13 +21,14 @@ import (
 	"syscall"
 	"time"
 
-	"cairn/cluster/admission"
 	"cairn/fsm/message"
 )
 
 const (
 	sendTimeout = 15 * time.Second
 	maxResponse = 64 << 10 // bytes that are read, so that the connection can be reused
+	// maxRetryAfter is the longest pause. A receiver that asks for more gets its next request after this time.
+	maxRetryAfter = 24 * time.Hour
 )
 
 // Sender posts events to receivers. It is safe for concurrent use.
@@ -137,7 +138,6 @@ func (s *Sender) send(ctx context.Context, w *Webhook, e event, now time.Time) e
 	req.Header.Set("Webhook-Timestamp", timestamp)
 	req.Header.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
 
-	defer admission.Pause(ctx).Resume()
 	resp, err := s.client.Do(req)
 	if err != nil {
 		return describeFailure(err)
@@ -145,9 +145,32 @@ func (s *Sender) send(ctx context.Context, w *Webhook, e event, now time.Time) e
 	defer resp.Body.Close()
 	_, _ = io.CopyN(io.Discard, resp.Body, maxResponse)
 	if resp.StatusCode/100 != 2 {
-		return errStatus(resp.StatusCode)
+		return &statusError{status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now())}
 	}
 	return nil
+}
+
+// statusError is a response that does not confirm its event.
+type statusError struct {
+	status     int
+	retryAfter time.Duration // 0 unless the receiver has asked for a pause
+}
+
+func (e *statusError) Error() string { return errStatus(e.status).Error() }
+
+// retryAfter returns the pause that a response asks for (RFC 9110, section 10.2.3), or 0.
+func retryAfter(h http.Header, now time.Time) time.Duration {
+	var pause time.Duration
+	value := h.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		pause = time.Duration(seconds) * time.Second
+	} else if at, err := http.ParseTime(value); err == nil {
+		if sent, err := http.ParseTime(h.Get("Date")); err == nil { // the receiver's clock may differ from this node's
+			now = sent
+		}
+		pause = at.Sub(now)
+	}
+	return min(max(pause, 0), maxRetryAfter)
 }
 
 func errStatus(status int) error {
@@ -163,7 +186,7 @@ func FailureMessage(stored string) message.Message {
 }
 
 var failureSpans = sync.OnceValue(func() map[string]message.Spans {
-	failures := []error{errTimeout}
+	failures := []error{errTimeout, errGone}
 	for status := 100; status <= 999; status++ { // net/http accepts any three digits
 		failures = append(failures, errStatus(status))
 	}

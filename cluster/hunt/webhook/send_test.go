@@ -113,8 +113,29 @@ func TestWebhookAddedUnderWrongClock(t *testing.T) {
 	w.Cursors = make(timeline.Cursors, 2)
 	w.Cursors[0].After.At = w.Created
 	w.Cursors[1].After.At = w.Created + 1 // it has delivered events, and follows the hunt's rewind
-	w.startBy(7)
-	if w.Cursors[0].After.At != 7 || w.Cursors[1].After.At != w.Created+1 {
-		t.Errorf("the cursors are %v", w.Cursors)
+	after := w.startBy(w.Cursors, fsm.MaxLead+7)
+	if after[0].After.At != 7 || after[1].After.At != w.Created+1 {
+		t.Errorf("the cursors are %v", after)
+	}
+}
+
+func TestRetryAfter(t *testing.T) {
+	now := time.Date(2026, 5, 1, 8, 0, 0, 0, time.UTC)
+	for _, c := range []struct {
+		value, date string
+		want        time.Duration
+	}{
+		{"2", "", 2 * time.Second},
+		{"Fri, 01 May 2026 08:01:30 GMT", "", 90 * time.Second},
+		{"Fri, 01 May 2026 07:00:05 GMT", "Fri, 01 May 2026 07:00:00 GMT", 5 * time.Second}, // its clock is behind
+		{"Fri, 01 May 2026 07:00:05 GMT", "", 0},
+		{"99999999999999999999", "", maxRetryAfter},
+		{"", "", 0},
+		{"-1", "", 0},
+		{"soon", "", 0},
+	} {
+		if got := retryAfter(http.Header{"Retry-After": {c.value}, "Date": {c.date}}, now); got != c.want {
+			t.Errorf("%q: %v, want %v", c.value, got, c.want)
+		}
 	}
 }

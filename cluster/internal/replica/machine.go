@@ -19,14 +19,15 @@ import (
 type Machine struct {
 	conf partition.Config
 
-	mu     sync.RWMutex
-	m      *partition.Machine
-	opened fsm.Time            // when the replica was opened; earlier entries are reapplied, and are not load
-	rate   heartbeat.RateMeter // applied commands
-	work   heartbeat.WorkMeter // operations by hunt and slot; the Replica adds its reads and pushes
-	median stateMedian         // to split by size
-	hashes *hasher             // nil for a machine that is not part of a running replica
-	feed   feed
+	mu      sync.RWMutex
+	m       *partition.Machine
+	opened  fsm.Time            // when the replica was opened; earlier entries are reapplied, and are not load
+	rate    heartbeat.RateMeter // applied commands
+	work    heartbeat.WorkMeter // operations by hunt and slot; the Replica adds its reads and pushes
+	median  stateMedian         // to split by size
+	hashes  *hasher             // nil for a machine that is not part of a running replica
+	feed    feed
+	changed changedHunts
 
 	released   [][sha256.Size]byte // see References
 	releaseAll bool
@@ -88,9 +89,11 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	// A subscriber's session is valid for one range of slots, so a split ends all sessions.
 	if p.m.Info().Range != slots {
 		p.feed.reset()
+		p.changed.reset()
 		p.work.Restart()
 	} else if err == nil {
 		p.feed.add(p.m.Changes())
+		p.changed.add(p.m.Changes())
 	}
 
 	// A restarted replica reapplies its log at full speed, which would look like a burst of load.
@@ -287,6 +290,7 @@ func (p *Machine) replace(m *partition.Machine) {
 	p.releaseAll = true
 	p.saved.Store(m.Size().Bytes)
 	p.feed.reset()
+	p.changed.reset()
 }
 
 // View calls f while no entry is being applied. f must not retain the machine.

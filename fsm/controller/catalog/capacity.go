@@ -45,16 +45,17 @@ type Use struct {
 // Uses returns the use of each cluster-wide limit that grows with what people create.
 func (cat *Catalog) Uses() []Use {
 	const deleteHunts = "Export and then delete old hunts."
+	const closeHunts = "Close the hunts that are over."
 	shared := cat.sharedUse()
-	_, ownedWebhooks := cat.countWebhooks("")
+	sharedWebhooks, ownedWebhooks := cat.countWebhooks("")
 	return []Use{
 		{"hunts", shared.Hunts, MaxHunts, deleteHunts},
 		{"MiB of hunt files", shared.DocumentBytes >> 20, MaxDocuments >> 20, deleteHunts},
 		{"tokens", shared.Tokens, MaxTokens, `Find unused ones with "cairn token list", and revoke them.`},
 		{"accounts", countAccounts(cat), MaxAccounts, "Revoke the tokens of people who have left."},
 		{"owners", sorted.Len(cat.owners), MaxOwners, "Find unused ones in the console, and delete them."},
-		{"webhooks", sorted.Len(cat.webhooks) - ownedWebhooks, MaxWebhooks, "Delete those of finished hunts."},
-		{"webhooks of owners", ownedWebhooks, MaxOwnedWebhooks, "Delete those of finished hunts."},
+		{"webhooks", sharedWebhooks, MaxWebhooks, closeHunts},
+		{"webhooks of owners", ownedWebhooks, MaxOwnedWebhooks, closeHunts},
 		{"unfinished deletions", shared.Deleting, MaxDeleted, "They finish once all partitions are available."},
 	}
 }

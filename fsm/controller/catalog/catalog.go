@@ -30,11 +30,11 @@ const (
 //  4. Every hunt has its document.
 //  5. A document has a valid size, and counts the hunts that reference it. That count is not 0.
 //  6. documentBytes is the total size of the documents.
-//  7. A webhook belongs to an existing hunt. Their number is at most MaxWebhooks, its reserve and MaxOwnedWebhooks.
+//  7. A webhook covers an existing hunt. A delivery belongs to a webhook, and to a hunt that the webhook covers.
 //  8. Tokens are valid, and their hashes are distinct.
 //  9. A list of sessions belongs to a token, and has 1 to MaxSessions sessions.
 //  10. The Creator of a token or webhook, if set, is an invited organizer or a token that has no Creator.
-//  11. The indexes of hunts and tokens match their rows; see index.go.
+//  11. The indexes of hunts, tokens and webhooks match their rows; see index.go and webhookindex.go.
 //  12. The Owner of a hunt or token, if set, exists, and a hunt's tokens have the hunt's owner. Owners are valid, and
 //     their accounts are distinct. uses and owned match the rows.
 //  13. created matches the hunts.
@@ -48,7 +48,10 @@ type Catalog struct {
 	deleted       sorted.Map[fsm.Incarnation, Hunt]
 	documents     sorted.Map[string, document] // by hash
 	documentBytes int                          // derived: the total size of the referenced documents
-	webhooks      sorted.Map[string, Webhook]
+
+	webhooks       sorted.Map[string, Webhook]
+	deliveries     sorted.Map[string, Delivery] // by deliveryKey
+	webhookIndexes webhookIndexes
 
 	tokens       sorted.Map[string, Token]
 	tokenIndexes [tokenIndexCount]sorted.Map[string, Token]

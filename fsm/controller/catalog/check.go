@@ -40,6 +40,7 @@ func violation(invariant int, format string, args ...any) error {
 func (cat *Catalog) checkEmpty() error {
 	rows := sorted.Len(cat.hunts) + sorted.Len(cat.deleted) + sorted.Len(cat.documents)
 	rows += sorted.Len(cat.tokens) + sorted.Len(cat.sessions) + sorted.Len(cat.webhooks) + sorted.Len(cat.owners)
+	rows += sorted.Len(cat.deliveries)
 	if rows > 0 || cat.meta != New(cat.table).meta {
 		return violation(1, "it is not empty before bootstrap")
 	}

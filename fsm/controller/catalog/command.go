@@ -24,8 +24,8 @@ var Commands = []command.Command{
 	// Repairs: restorehunt.go, recovery.go, rewind.go and slowclock.go.
 	&RestoreHunt{}, &AdvanceHunt{}, &RewindHunt{}, &SuspendPeriods{}, &RestartPeriods{},
 
-	// Messages to other programs: webhooks.go.
-	&AddWebhook{}, &RemoveWebhook{}, &SetWebhookProgress{},
+	// Messages to other programs: webhooks.go and deliveries.go.
+	&AddWebhook{}, &RemoveWebhook{}, &TakeOverWebhook{}, &WakeWebhooks{}, &SetWebhookProgress{},
 
 	// Who may do what: tokens.go, invitations.go, accounts.go and sessions.go.
 	&CreateToken{}, &RevokeToken{}, &AcceptInvitation{}, &SignIn{},

@@ -405,11 +405,7 @@ func (c *DeleteHunt) apply(t *Tx) Result {
 
 	t.setHunt(old.ID, nil) // first, because it needs the document's size to lower the owner's use
 	t.releaseDocument(old.Hash)
-	for id, w := range sorted.All(t.webhooks) {
-		if w.Hunt == old.Incarnation {
-			t.webhooks = sorted.Without(t.webhooks, id)
-		}
-	}
+	t.detachWebhooks(old)
 
 	// The partitions still hold the hunt's teams. The entry stays in the deleted list until they have removed them.
 	deleted := *old

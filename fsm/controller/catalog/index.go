@@ -19,6 +19,7 @@ const (
 	recentHunts
 	huntsByCodeHash
 	laterRunsBySeries
+	laterRunsClosedLast
 	trashByID
 	trashByTime
 	huntsByOwner
@@ -49,6 +50,7 @@ var huntKeys = [huntIndexCount]func(*Hunt) string{
 		return sorted.GroupKey(h.Owner, h.RequestedID)
 	},
 
+	laterRunsClosedLast:       closedLastKey,
 	huntsByLatestTime:         latestTimeKey,
 	huntsByOwnerAndTime:       func(h *Hunt) string { return sorted.GroupKey(h.Owner, latestTimeKey(h)) },
 	huntsWithSuspendedPeriods: func(h *Hunt) string { return keyIf(h.PeriodsSuspended, string(h.ID)) },
@@ -103,6 +105,7 @@ func (cat *Catalog) buildIndexes() {
 	}
 	cat.ownersByAccount = sorted.By(cat.owners, accountOf)
 	cat.listedOwners = sorted.By(cat.owners, listedKey)
+	cat.buildWebhookIndexes()
 }
 
 // setHunt replaces the catalog's entry for an id, or removes it if h is nil. It also updates the indexes, the owner's
@@ -120,6 +123,12 @@ func (t *Tx) setHunt(id fsm.HuntID, h *Hunt) {
 		t.huntIndexes[i] = sorted.Reindex(t.huntIndexes[i], key, old, h)
 	}
 	t.meta.CatalogVersion = t.table.Version()
+
+	if h != nil && (old == nil || old.closed() != h.closed()) {
+		for _, w := range t.WebhooksOf(h) {
+			t.classifyWebhook(w.ID)
+		}
+	}
 }
 
 // setToken replaces the token with an id, or removes it if k is nil. It also updates the indexes and the owner's use,

@@ -327,10 +327,8 @@ func (c *TransferHunt) apply(t *Tx) Result {
 
 	for _, h := range t.Runs(old.ID) {
 		t.dropHuntTokens(h.ID)
-		for id, w := range sorted.All(t.webhooks) {
-			if w.Hunt == h.Incarnation {
-				t.webhooks = sorted.Without(t.webhooks, id)
-			}
+		for _, w := range t.WebhooksOf(&h) {
+			t.dropWebhook(w.ID)
 		}
 
 		// A hunt of the admin may be larger than a quota allows, so it keeps its budget.

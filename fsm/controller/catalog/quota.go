@@ -66,7 +66,7 @@ const (
 	MaxQuota = 10_000
 	// MaxRate is the largest Quota.Rate.
 	MaxRate = 1_000_000
-	// MaxOwnerWebhooks limits the webhooks of all hunts of one owner.
+	// MaxOwnerWebhooks limits the webhooks of all hunts of one owner that are not closed.
 	MaxOwnerWebhooks = 10
 	// MaxOwnedWebhooks limits the webhooks of all owners together, because one node delivers all webhooks.
 	MaxOwnedWebhooks = 200
@@ -352,33 +352,43 @@ func (cat *Catalog) checkTokenLimit(k *Token) *fsm.Error {
 	return nil
 }
 
-// countWebhooks returns the number of webhooks of one owner, and the number of webhooks of all owners together.
+// countWebhooks returns how many webhooks count toward the limits of one owner, and toward the limit of all owners
+// together. The webhooks of closed hunts do not count. Reopening a hunt is never rejected, so it can exceed a limit.
 func (cat *Catalog) countWebhooks(owner string) (own, owned int) {
-	for _, w := range sorted.All(cat.webhooks) {
-		if h := sorted.Get(cat.byIncarnation, w.Hunt); h != nil && h.Owner != "" {
+	counted := cat.webhookIndexes.inUse
+	if cat.table.Level() < DeliveriesLevel {
+		counted = cat.webhooks
+	}
+
+	for _, w := range sorted.All(counted) {
+		h, _ := cat.WebhookHunt(w)
+		if h.Owner != "" {
 			owned++
-			if h.Owner == owner {
-				own++
-			}
+		}
+		if h.Owner == owner {
+			own++
 		}
 	}
 	return own, owned
 }
 
-// checkWebhookLimit returns why a hunt of an owner, or of the admin, cannot have another webhook, or nil.
-func (cat *Catalog) checkWebhookLimit(owner string, byAdmin bool) *fsm.Error {
+// checkWebhookLimit returns why a new webhook cannot be added to a hunt of an owner, or of the admin, or nil.
+func (cat *Catalog) checkWebhookLimit(w *Webhook, owner string) *fsm.Error {
 	errLimit := func(limit int) *fsm.Error {
-		return fsm.Errorf(fsm.TooLarge, "all hunts together can have %d webhooks: delete one first", limit)
+		return fsm.Errorf(fsm.TooLarge, "all hunts that are not closed can have %d webhooks together: "+
+			"delete one, close a hunt, or cover a hunt's runs with one webhook", limit)
 	}
 
 	own, owned := cat.countWebhooks(owner)
 	switch {
-	case owner == "" && sorted.Len(cat.webhooks)-owned >= capacity(MaxWebhooks, byAdmin):
+	case !cat.MaySendWebhooks(owner):
+		return fsm.Errorf(fsm.Forbidden, "webhooks are turned off for your hunts; an admin can allow them")
+	case cat.table.Level() >= DeliveriesLevel && !cat.inUse(w):
+		return nil
+	case owner == "" && own >= capacity(MaxWebhooks, cat.isAdmin(w.Creator)):
 		return errLimit(MaxWebhooks)
 	case owner == "":
 		return nil
-	case !cat.MaySendWebhooks(owner):
-		return fsm.Errorf(fsm.Forbidden, "webhooks are turned off for your hunts; an admin can allow them")
 	case own >= MaxOwnerWebhooks:
 		return errLimit(MaxOwnerWebhooks)
 	case owned >= MaxOwnedWebhooks:

@@ -132,6 +132,8 @@ func (t *Tx) LeaveOldCluster(keepWebhooks bool) {
 	t.countUses()
 
 	if !keepWebhooks {
-		t.webhooks = sorted.Map[string, Webhook]{}
+		for id := range sorted.All(t.webhooks) {
+			t.dropWebhook(id)
+		}
 	}
 }

@@ -10,22 +10,23 @@ import (
 // Stored is the parts of a Catalog that a snapshot of the controller holds. The parts point into the catalog, so
 // reading a snapshot into them fills the catalog.
 type Stored struct {
-	Header                              *Header
-	Hunts, Deleted, Documents, Webhooks record.Section
-	Tokens, Sessions, Owners            record.Section
+	Header                               *Header
+	Hunts, Deleted, Documents, Webhooks  record.Section
+	Tokens, Sessions, Owners, Deliveries record.Section
 }
 
 // StoredParts returns the stored parts of a catalog.
 func StoredParts(cat *Catalog) Stored {
 	return Stored{
-		Header:    &cat.meta,
-		Hunts:     record.Rows(&cat.hunts, func(h *Hunt) fsm.HuntID { return h.ID }),
-		Deleted:   record.Rows(&cat.deleted, func(h *Hunt) fsm.Incarnation { return h.Incarnation }),
-		Documents: record.Rows(&cat.documents, documentKey),
-		Webhooks:  record.Rows(&cat.webhooks, func(w *Webhook) string { return w.ID }),
-		Tokens:    record.Rows(&cat.tokens, func(k *Token) string { return k.ID }),
-		Sessions:  record.Rows(&cat.sessions, func(l *sessionList) string { return l.Token }),
-		Owners:    record.Rows(&cat.owners, func(o *Owner) string { return o.ID }),
+		Header:     &cat.meta,
+		Hunts:      record.Rows(&cat.hunts, func(h *Hunt) fsm.HuntID { return h.ID }),
+		Deleted:    record.Rows(&cat.deleted, func(h *Hunt) fsm.Incarnation { return h.Incarnation }),
+		Documents:  record.Rows(&cat.documents, documentKey),
+		Webhooks:   record.Rows(&cat.webhooks, func(w *Webhook) string { return w.ID }),
+		Deliveries: record.Rows(&cat.deliveries, (*Delivery).key),
+		Tokens:     record.Rows(&cat.tokens, func(k *Token) string { return k.ID }),
+		Sessions:   record.Rows(&cat.sessions, func(l *sessionList) string { return l.Token }),
+		Owners:     record.Rows(&cat.owners, func(o *Owner) string { return o.ID }),
 	}
 }
 

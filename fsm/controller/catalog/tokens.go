@@ -197,10 +197,8 @@ func (t *Tx) dropToken(k *Token) {
 	for other := range sorted.Group(t.tokenIndexes[tokensByCreator], k.ID, "") {
 		t.dropToken(other)
 	}
-	for id, w := range sorted.All(t.webhooks) {
-		if w.Creator == k.ID {
-			t.webhooks = sorted.Without(t.webhooks, id)
-		}
+	for w := range t.WebhooksCreatedBy(k.ID) {
+		t.dropWebhook(w.ID)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
+	"cairn/fsm/feature"
 )
 
 // Cluster implements httpapi.Cluster. The engine's Fault and Calls also cover the
@@ -55,13 +56,16 @@ func Confirmed(url string) string {
 func New() *Cluster { return NewWith(hunt.Config{}) }
 
 // NewWith is New with a configuration of the game service.
-func NewWith(conf hunt.Config) *Cluster {
+func NewWith(conf hunt.Config) *Cluster { return NewAt(feature.Latest, conf) }
+
+// NewAt is NewWith with a feature level; see hunttest.NewEngineAt.
+func NewAt(level feature.Level, conf hunt.Config) *Cluster {
 	c := &Cluster{sessions: map[string]session{}, tokens: map[string]catalog.Token{
 		Admin:     {ID: "tk-admin", Role: "admin", Created: Start},
 		Organizer: {ID: "tk-org", Role: "organizer", Created: Start},
 		OfMaze:    {ID: "tk-maze", Role: "organizer", Hunt: "maze", Created: Start},
 	}}
-	c.Engine = hunttest.NewEngine(func(e engine.Engine) engine.Hooks {
+	c.Engine = hunttest.NewEngineAt(level, func(e engine.Engine) engine.Hooks {
 		c.game = hunt.New(e, conf)
 		return c.game.Hooks()
 	})

@@ -27,7 +27,7 @@ var storedTypes = map[string][]string{
 	"cluster/hunt/webhook":      {"storedConfig", "Progress"},
 	"cluster/internal/oldimage": {"termRecord", "uptimeRecord"},
 	"fsm/controller":            {"logEntry", "metadata"},
-	"fsm/controller/catalog":    {"Hunt", "document", "sessionList"},
+	"fsm/controller/catalog":    {"Hunt", "Delivery", "document", "sessionList"},
 	"fsm/controller/table":      {"Partition", "Backups"},
 	"fsm/game":                  {"storedState", "phoneReport"},
 	"fsm/game/internal/state":   {"History"},

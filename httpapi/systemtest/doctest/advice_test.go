@@ -68,6 +68,7 @@ var followedAdvice = map[string]string{
 	"the hunt in the cluster":  "TestRestoreHunt",
 	"the old data and the":     "TestMovingKeepsResults",
 	"them yourself when":       "TestMovingKeepsOldBackups",
+	"the webhook":              "TestWebhooksSurviveFailover",
 	"only the names with":      "TestMovingKeepsOldBackups",
 
 	"nothing": "", "other files. Do not": "", "manual ones yourself": "", "it there. Keep your own copy": "",

@@ -18,6 +18,7 @@ import (
 // unaudited are the operations other than GET that are not administrative acts, with the reason.
 var unaudited = map[string]string{
 	"approveHeldWins": "the script has no held win, and so no change; TestPrizePerAddress checks its record",
+	"takeOverWebhook": "the script has one token, and so no change; TestWebhookTakeover checks its record",
 
 	"validateHunt":     "it stores nothing",
 	"rehearseHunt":     "it stores nothing",

@@ -265,7 +265,7 @@ var unconfirmedWrites = map[string]string{
 		revokePrize resumePrize`,
 	"it concerns access": `inviteColleague revokeColleague acceptInvitation attachInvitation inviteOwner updateOwner
 		transferHunt replaceJoinCode rotateTeamToken signIn signOut startSignIn finishSignIn createToken revokeToken
-		createJudge revokeJudge createDisplay revokeDisplay`,
+		createJudge revokeJudge createDisplay revokeDisplay takeOverWebhook`,
 	"it concerns the cluster": `createBackup drainNode undrainNode decommissionNode removeNode transferLeadership
 		acceptBackupDestination
 		splitPartition finalizeUpgrade checkConsistency rotateKeys repairFile updateDefaultQuota updateSite setBudget`,

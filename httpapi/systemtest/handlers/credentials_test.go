@@ -1,6 +1,7 @@
 package handlers
 
 import (
+	"crypto/rand"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -156,9 +157,10 @@ func TestDependentsEndWithTheirCreator(t *testing.T) {
 }
 
 func TestWebhookExpiresWithItsCreator(t *testing.T) {
-	withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
 		creator := s.newToken(t, "/v1/tokens", apitest.Admin, `{"role":"organizer","ttl":"1h"}`)
-		s.must(t, nil, "POST", "/v1/hunts/maze/webhooks", creator.Secret, `{"url":"https://example.org/hook"}`)
+		var hook rest.Webhook
+		s.must(t, &hook, "POST", "/v1/hunts/maze/webhooks", creator.Secret, `{"url":"https://receiver.invalid/hook"}`)
 		var reads atomic.Int64
 		s.cluster.Fault = func(op string) error {
 			if op == "Scatter" {
@@ -167,9 +169,10 @@ func TestWebhookExpiresWithItsCreator(t *testing.T) {
 			return nil
 		}
 		polls := func() bool {
-			s.cluster.Game().Hooks().Maintain(t.Context())
-			synctest.Wait()
+			// A wrong guess wakes the webhook, and sends nothing.
+			s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions", red, `{"clue":"gate","answer":"`+rand.Text()+`"}`)
 			reads.Store(0)
+			s.cluster.Game().Webhooks.Maintain(t.Context())
 			time.Sleep(time.Minute)
 			synctest.Wait()
 			return reads.Load() > 0
@@ -184,6 +187,11 @@ func TestWebhookExpiresWithItsCreator(t *testing.T) {
 		a := s.must(t, nil, "GET", "/v1/hunts/maze/webhooks", apitest.Admin, "")
 		if !strings.Contains(a.body, "expired") {
 			t.Errorf("the list does not explain it: %s", a.body)
+		}
+
+		s.must(t, nil, "POST", "/v1/hunts/maze/webhooks/"+hook.ID+"/takeover", apitest.Admin, "")
+		if !polls() {
+			t.Error("the webhook does not continue after a takeover")
 		}
 	})
 }

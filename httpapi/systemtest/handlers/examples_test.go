@@ -52,8 +52,9 @@ POST /hunts
 PUT H
 GET H
 GET /hunts
-POST H/webhooks
+POST H/webhooks > WEBHOOK
 GET H/webhooks
+POST H/webhooks/$WEBHOOK/takeover
 POST H/teams {"id": "red", "name": "The Red Foxes", "division": "juniors"}
 POST H/teams:batch {"id": "blue", "name": "The Blue Jays"}
 POST T/token

@@ -82,6 +82,7 @@ GET    /v1/hunts/maze/stats                             a    f     f    f    f  
 POST   /v1/hunts/maze/webhooks                          a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/webhooks                          a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze/webhooks/none                     a    f     f    f    f        n    n      n     f
+POST   /v1/hunts/maze/webhooks/none/takeover            a    f     f    f    f        n    n      n     f
 GET    /v1/hunts/maze/report                            a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/progress                          a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/late_play                         a    f     f    f    f        y    y      y     f

@@ -4,23 +4,29 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/hunttest"
 	"cairn/cluster/hunt/webhook"
 	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/controller/catalog"
+	"cairn/fsm/controller/table"
+	"cairn/fsm/feature"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 
 // newWebhookServer returns a server whose webhooks may reach loopback.
-func newWebhookServer() *server {
-	c := apitest.NewWith(hunt.Config{WebhookNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
+func newWebhookServer(level feature.Level) *server {
+	c := apitest.NewAt(level, hunt.Config{WebhookNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
 	return &server{httpapi.New(httpapi.Config{Cluster: c}), c}
 }
 
@@ -41,7 +47,7 @@ func (s *server) awaitWebhook(t *testing.T, hunt string, ready func(rest.Webhook
 
 func TestWebhookRetriesInOrder(t *testing.T) {
 	t.Parallel()
-	s, receiver := newWebhookServer(), hunttest.StartWebhookReceiver(t)
+	s, receiver := newWebhookServer(feature.Latest), hunttest.StartWebhookReceiver(t)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"h","finish_clue":"c","clues":[
 		{"id":"a","answers":["x"]},{"id":"b","answers":["x"]},{"id":"c","answers":["x"]}]}`)
 	red := s.team(t, "h", "red")
@@ -90,7 +96,7 @@ func TestWebhookRetriesInOrder(t *testing.T) {
 // TestWebhookBacklog reads several pages, in which all solves have the same time.
 func TestWebhookBacklog(t *testing.T) {
 	t.Parallel()
-	s, receiver := newWebhookServer(), hunttest.StartWebhookReceiver(t)
+	s, receiver := newWebhookServer(feature.Latest), hunttest.StartWebhookReceiver(t)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, maze)
 	var hook rest.Webhook
 	s.must(t, &hook, "POST", "/v1/hunts/maze/webhooks", apitest.Organizer, `{"url":"`+receiver.URL+`","events":["clue.solved"]}`)
@@ -109,6 +115,43 @@ func TestWebhookBacklog(t *testing.T) {
 	s.awaitWebhook(t, "maze", func(w rest.Webhook) bool { return w.Delivered >= 2*teams })
 	if bodies, repeats := receiver.Await(t, 2*teams); len(bodies) != 2*teams || repeats != 0 {
 		t.Errorf("%d events and %d repeats, want %d and none", len(bodies), repeats, 2*teams)
+	}
+}
+
+// TestWebhookAcrossUpgrade delivers while an older node could still lead the controller, and then finalizes.
+func TestWebhookAcrossUpgrade(t *testing.T) {
+	t.Parallel()
+	s, receiver := newWebhookServer(catalog.DeliveriesLevel-1), hunttest.StartWebhookReceiver(t)
+	red, blue := s.withMaze(t)
+	var hook rest.Webhook
+	s.must(t, &hook, "POST", "/v1/hunts/maze/webhooks", apitest.Organizer, `{"url":"`+receiver.URL+`"}`)
+	receiver.Accept(t, hook.Secret)
+	s.cluster.Game().Hooks().Maintain(t.Context())
+	const solve = `{"clue":"gate","answer":"friend"}`
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions", red, solve)
+	s.awaitWebhook(t, "maze", func(w rest.Webhook) bool { return w.Delivered == 1 })
+
+	meta := s.cluster.Metadata()
+	h, _ := meta.State().Hunt("maze")
+	if d := meta.State().Delivery(hook.ID, h.Incarnation); d.Cursors != nil || d.Woken != 0 {
+		t.Errorf("an older node cannot read %+v", d)
+	}
+
+	member := meta.State().Members()[0]
+	member.Level = catalog.DeliveriesLevel
+	for _, cmd := range []controller.Command{
+		&controller.AddMember{Now: meta.Now(), Member: member}, &table.SetFeatureLevel{Level: member.Level},
+	} {
+		if _, err := meta.Propose(t.Context(), cmd); err != nil {
+			t.Fatal(err)
+		}
+	}
+	rests := func(rest.Webhook) bool { return len(slices.Collect(meta.State().PendingWebhooks())) == 0 }
+	s.awaitWebhook(t, "maze", rests)
+
+	s.must(t, nil, "POST", "/v1/hunts/maze/teams/blue/submissions", blue, solve)
+	if bodies, repeats := receiver.Await(t, 2); len(bodies) != 2 || repeats != 0 {
+		t.Errorf("got %q and %d repeats", bodies, repeats)
 	}
 }
 
@@ -145,5 +188,118 @@ func TestWebhookRequests(t *testing.T) {
 	}
 	if a := s.do(t, "POST", path, apitest.OfMaze, public); a.status != 413 {
 		t.Errorf("an eleventh webhook: %d %s", a.status, a.body)
+	}
+}
+
+func TestWebhookForAllRunsNeedsAllRuns(t *testing.T) {
+	s := newServer(t)
+	s.withMaze(t)
+	const path, allRuns = "/v1/hunts/maze/webhooks", `{"url":"https://example.org/private","all_runs":true}`
+	s.do(t, "POST", path, apitest.OfMaze, allRuns).is(t, 403, "an organizer of one run")
+	var hook rest.Webhook
+	s.must(t, &hook, "POST", path, apitest.Organizer, allRuns, "Idempotency-Key", "k")
+	s.do(t, "POST", path, apitest.Organizer, `{"url":"https://example.org/private"}`, "Idempotency-Key", "k").
+		is(t, 422, "the same key for one run")
+
+	if list := s.must(t, nil, "GET", path, apitest.OfMaze, "").body; strings.Contains(list, "private") {
+		t.Errorf("an organizer of one run sees %s", list)
+	}
+	s.do(t, "DELETE", path+"/"+hook.ID, apitest.OfMaze, "").is(t, 404, "its deletion")
+	s.do(t, "POST", path+"/"+hook.ID+"/takeover", apitest.OfMaze, "").is(t, 404, "its takeover")
+
+	// A later run has the webhook, and a copy does not.
+	s.must(t, nil, "POST", "/v1/hunts/maze/runs", apitest.Organizer, `{"id":"later"}`)
+	s.must(t, nil, "POST", "/v1/hunts/maze/copies", apitest.Organizer, `{"id":"copy"}`)
+	for hunt, want := range map[string]int{"maze": 1, "later": 1, "copy": 0} {
+		var list rest.Webhooks
+		s.must(t, &list, "GET", "/v1/hunts/"+hunt+"/webhooks", apitest.Organizer, "")
+		if len(list.Webhooks) != want || (want == 1 && !list.Webhooks[0].AllRuns) {
+			t.Errorf("%s has %+v", hunt, list.Webhooks)
+		}
+	}
+	s.must(t, nil, "DELETE", "/v1/hunts/later/webhooks/"+hook.ID, apitest.Organizer, "")
+}
+
+func TestWebhookTakeover(t *testing.T) {
+	s := newRealServer(t)
+	s.withMaze(t)
+	old := s.newToken(t, "/v1/tokens", apitest.Admin, `{"role":"organizer"}`)
+	next := s.newToken(t, "/v1/tokens", apitest.Admin, `{"role":"organizer"}`)
+	const path = "/v1/hunts/maze/webhooks"
+	var kept, taken rest.Webhook
+	s.must(t, &kept, "POST", path, old.Secret, `{"url":"https://kept.invalid","all_runs":true}`)
+	s.must(t, nil, "POST", path, old.Secret, `{"url":"https://left.invalid","all_runs":true}`)
+	remaining := func() []rest.Webhook {
+		var list rest.Webhooks
+		s.must(t, &list, "GET", path, apitest.Admin, "")
+		return list.Webhooks
+	}
+
+	s.must(t, &taken, "POST", path+"/"+kept.ID+"/takeover", next.Secret, "")
+	s.must(t, nil, "DELETE", "/v1/tokens/"+old.ID, apitest.Admin, "")
+	if list := remaining(); len(list) != 1 || list[0].ID != kept.ID || taken.Secret != "" {
+		t.Errorf("the takeover has returned %+v, and %+v remain", taken, list)
+	}
+	acts := summarize(s.audit(t, apitest.Admin, ""))
+	if !slices.Contains(acts, next.ID+" webhook.take_over maze webhook/"+kept.ID+" 1") {
+		t.Errorf("the audit log has %q", acts)
+	}
+
+	s.must(t, nil, "DELETE", "/v1/tokens/"+next.ID, apitest.Admin, "")
+	if list := remaining(); len(list) != 0 {
+		t.Errorf("%+v outlive the new token", list)
+	}
+}
+
+// TestRestingRunsCostNothing counts the requests and allocations of a minute at rest. All runs have been delivered.
+func TestRestingRunsCostNothing(t *testing.T) {
+	work := func(runs int) (allocations uint64) {
+		synctest.Test(t, func(t *testing.T) {
+			s := newServer(t)
+			s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, maze)
+			var hook rest.Webhook
+			s.must(t, &hook, "POST", "/v1/hunts/maze/webhooks", apitest.Organizer,
+				`{"url":"https://receiver.invalid","all_runs":true}`)
+
+			meta := s.cluster.Metadata()
+			first, _ := meta.State().Hunt("maze")
+			for i := range runs {
+				id := fmt.Sprint("run-", i)
+				res, err := meta.Propose(t.Context(), &catalog.CreateHunt{
+					Now: meta.Now(), Hunt: fsm.HuntID(id), Hash: first.Hash, State: "closed",
+					RunOf: first.Incarnation, RunKey: id,
+				})
+				if err == nil {
+					stored, _ := meta.State().Webhook(hook.ID)
+					_, err = meta.Propose(t.Context(), &catalog.SetWebhookProgress{
+						ID: hook.ID, Progress: stored.Progress,
+						Hunts: []catalog.HuntProgress{{Hunt: res.Hunt.Incarnation, Finished: true}},
+					})
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			s.cluster.Fault = func(op string) error {
+				t.Errorf("%s at rest, with %d runs", op, runs)
+				return nil
+			}
+
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			for range 30 {
+				s.cluster.Game().Webhooks.Maintain(t.Context())
+				time.Sleep(2 * time.Second)
+			}
+			runtime.ReadMemStats(&after)
+			allocations = after.Mallocs - before.Mallocs
+		})
+		return allocations
+	}
+
+	none, many := work(0), work(10_000)
+	t.Logf("%d allocations without runs, and %d with 10,000", none, many)
+	if many > none+10_000 { // goroutines of earlier tests may allocate too
+		t.Errorf("%d allocations without runs, and %d with 10,000", none, many)
 	}
 }

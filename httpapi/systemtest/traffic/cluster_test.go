@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -33,6 +34,8 @@ const (
 	sending = window - 100*time.Millisecond
 	perNode = 3
 )
+
+var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 
 // sim is a cluster with one partition per node, as the default settings have it.
 type sim struct {
@@ -101,7 +104,7 @@ func (s *sim) start(i, partitions int, root string) {
 		Dir: dir, Name: name, Version: "test", Fatal: fatal, Partitions: partitions, UnloadAfter: s.unloadAfter,
 		Listener: s.net.listen(name + ":81"), Dial: s.net.dial, Advertise: name + ":81", HTTP: name + ":80",
 		Attach: func(e engine.Engine) engine.Hooks {
-			service = hunt.New(deferringEngine{e, s}, hunt.Config{})
+			service = hunt.New(deferringEngine{e, s}, hunt.Config{WebhookNetworks: loopback})
 			return service.Hooks()
 		},
 	}

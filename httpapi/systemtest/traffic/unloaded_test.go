@@ -34,8 +34,7 @@ func TestFirstRequestForUnloadedHunt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newUnloadingSim(t, 3, unloadAfter).newRound("town")
 		covered := map[*rest.Operation]bool{
-			rest.OpenSocket.Operation:    true, // by checkFirstStreams
-			rest.DeleteWebhook.Operation: true, // a hunt with a webhook stays in memory
+			rest.OpenSocket.Operation: true, // by checkFirstStreams
 		}
 		run := func(script string) {
 			for i, st := range parse(script) {

@@ -171,3 +171,43 @@ test('a webhook is added with its secret shown once, and deleted', async () => {
   expect(server.last('DELETE /v1/hunts/{hunt}/webhooks/{webhook}').params.webhook).toBe('wh-1');
   expect(shown()).not.toContain(url);
 });
+
+test('a webhook covers all runs, shows that it has stopped, and is resumed', async () => {
+  const url = 'https://hooks.example/cairn';
+  const added: Schemas['Webhook'] = {
+    id: 'wh-1',
+    url,
+    events: ['team.changed'],
+    all_runs: true,
+    created_at: at(0),
+    delivered: 0,
+  };
+  let webhooks: Schemas['Webhook'][] = [];
+  server.on('GET /v1/hunts/{hunt}/webhooks', () => ({ webhooks }));
+  server.on('POST /v1/hunts/{hunt}/webhooks', () => {
+    webhooks = [{ ...added, stopped: true, failure: 'status 410', failing_since: at(0) }];
+    return { ...added, secret: 'whsec_new' };
+  });
+  server.on('POST /v1/hunts/{hunt}/webhooks/{webhook}/takeover', () => (webhooks = [added])[0]!);
+  await openResults();
+  await user.click(screen.getByText('Other systems and storage'));
+  const row = () => textOf(screen.getByText(url).closest('li')!);
+
+  await press('Add webhook');
+  await fill(field('URL'), url);
+  await user.click(field('Changed results'));
+  await user.click(field(/^All runs/));
+  await press('Add webhook');
+  await press('Done');
+  expect(server.last('POST /v1/hunts/{hunt}/webhooks').body).toEqual({
+    url,
+    events: ['clue.solved', 'team.finished', 'inbox.created', 'team.changed'],
+    all_runs: true,
+  });
+  expect(row()).toBe(`${url} All runs · Changed results Stopped: status 410`);
+
+  await press(`Take over the webhook ${url}`);
+  await press('Take over');
+  await advance(SECOND);
+  expect(row()).toBe(`${url} All runs · Changed results Nothing sent yet`);
+});

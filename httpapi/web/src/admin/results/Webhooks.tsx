@@ -1,4 +1,4 @@
-import { CircleAlert, CircleCheck, Plus, Trash2 } from 'lucide-preact';
+import { CircleAlert, CircleCheck, KeyRound, Plus, Trash2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { results } from '../../i18n/console';
@@ -6,7 +6,7 @@ import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
 import { Field } from '../../ui/Field';
-import { api, body, errorMessage, NEVER, useHunt, useQuery, type Schemas } from '../data';
+import { api, body, errorMessage, NEVER, useHunt, useQuery, useStaff, type Schemas } from '../data';
 import { Checkbox, CopyButton, FormDialog, Panel, toast } from '../ui';
 
 const t = results.webhooks;
@@ -15,6 +15,7 @@ type Webhook = Schemas['Webhook'];
 type EventType = keyof typeof t.types;
 
 const types = Object.keys(t.types) as EventType[];
+const defaultTypes = types.filter((type) => type !== 'team.changed');
 
 const INTERVAL = 5000;
 /** The milliseconds from an event until its delivery has succeeded or failed. A receiver has 15 s to respond. */
@@ -22,8 +23,8 @@ const DELIVERY_TIME = 20_000;
 
 /** No event announces a delivery, so the list is read again while a webhook is retried or may have a backlog. */
 function changesAt({ webhooks }: Schemas['Webhooks'], readAt: number): number {
-  const isBusy = ({ failure, delivered_at }: Webhook) =>
-    failure || (delivered_at && readAt < Date.parse(delivered_at) + DELIVERY_TIME);
+  const isBusy = ({ failure, stopped, retry_at, delivered_at }: Webhook) =>
+    (failure && !stopped) || retry_at || (delivered_at && readAt < Date.parse(delivered_at) + DELIVERY_TIME);
   return webhooks.some(isBusy) ? readAt + INTERVAL : NEVER;
 }
 
@@ -34,6 +35,12 @@ export function Webhooks() {
   const [adding, setAdding] = useState(false);
   const [secret, setSecret] = useState<string>();
   const [removing, setRemoving] = useState<Webhook>();
+  const [takingOver, setTakingOver] = useState<Webhook>();
+
+  async function takeOver({ id: webhook }: Webhook) {
+    await api.POST('/v1/hunts/{hunt}/webhooks/{webhook}/takeover', { params: { path: { hunt, webhook } } });
+    toast(t.takenOver);
+  }
 
   async function remove({ id: webhook }: Webhook) {
     await api.DELETE('/v1/hunts/{hunt}/webhooks/{webhook}', { params: { path: { hunt, webhook } } });
@@ -47,9 +54,17 @@ export function Webhooks() {
           <li key={webhook.id} className="row">
             <div className="grow">
               <span className="mono">{webhook.url}</span>
-              <div className="facts">{webhook.events.map((type) => t.types[type]).join(' · ')}</div>
+              <div className="facts">
+                {[...(webhook.all_runs ? [t.allRuns] : []), ...webhook.events.map((type) => t.types[type])].join(' · ')}
+              </div>
               <Delivery {...webhook} />
             </div>
+            <IconButton
+              variant="quiet"
+              icon={KeyRound}
+              label={t.takeOverLabel({ url: webhook.url })}
+              onClick={() => setTakingOver(webhook)}
+            />
             <IconButton
               variant="quiet"
               icon={Trash2}
@@ -67,6 +82,17 @@ export function Webhooks() {
       </div>
       {adding && <AddDialog onAdded={setSecret} onClose={() => setAdding(false)} />}
       {secret && !adding && <SecretDialog secret={secret} onClose={() => setSecret(undefined)} />}
+      {takingOver && (
+        <FormDialog
+          title={t.takeOverTitle}
+          action={t.takeOver}
+          onSubmit={() => takeOver(takingOver)}
+          onClose={() => setTakingOver(undefined)}
+        >
+          <p className="results-secret mono">{takingOver.url}</p>
+          <p>{t.takeOverHelp}</p>
+        </FormDialog>
+      )}
       {removing && (
         <FormDialog
           title={t.removeTitle}
@@ -83,15 +109,17 @@ export function Webhooks() {
   );
 }
 
-function Delivery({ delivered, delivered_at, failure, failing_since }: Webhook) {
+function Delivery({ delivered, delivered_at, failure, failing_since, retry_at, stopped }: Webhook) {
   if (failure) {
+    const state = stopped ? t.stopped : failing_since && t.failing({ time: format.time(failing_since) });
     return (
       <p className="results-delivery tone-bad small">
-        <CircleAlert /> {failing_since && `${t.failing({ time: format.time(failing_since) })}: `}
+        <CircleAlert /> {state && `${state}: `}
         {failure}
       </p>
     );
   }
+  if (retry_at) return <p className="muted small">{t.paused({ time: format.time(retry_at) })}</p>;
   if (!delivered_at) return <p className="muted small">{t.waiting}</p>;
   return (
     <p className="results-delivery tone-good small">
@@ -103,11 +131,13 @@ function Delivery({ delivered, delivered_at, failure, failing_since }: Webhook) 
 function AddDialog({ onAdded, onClose }: { onAdded: (secret?: string) => void; onClose: () => void }) {
   const { id: hunt } = useHunt();
   const [url, setUrl] = useState('');
-  const [events, setEvents] = useState(types);
+  const [events, setEvents] = useState(defaultTypes);
+  const [allRuns, setAllRuns] = useState(false);
+  const organizesAllRuns = !useStaff().hunt;
   async function add(key: string) {
     const request = {
       params: { path: { hunt }, header: { 'Idempotency-Key': key } },
-      body: { url: url.trim(), events },
+      body: { url: url.trim(), events, all_runs: allRuns || undefined },
     };
     onAdded((await body(api.POST('/v1/hunts/{hunt}/webhooks', request))).secret);
   }
@@ -124,6 +154,7 @@ function AddDialog({ onAdded, onClose }: { onAdded: (secret?: string) => void; o
           />
         ))}
       </div>
+      {organizesAllRuns && <Checkbox label={t.allRuns} hint={t.allRunsHelp} value={allRuns} onChange={setAllRuns} />}
     </FormDialog>
   );
 }

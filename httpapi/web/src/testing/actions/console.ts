@@ -573,6 +573,13 @@ const RESULTS: Action[] = [
     control: results.webhooks.add,
   },
   {
+    name: 'take over a webhook',
+    files: ['results/Webhooks'],
+    route: `POST ${HUNT}/webhooks/{webhook}/takeover`,
+    open: inHunt('results', technical, results.webhooks.takeOverLabel({ url: 'https://example.org/hook' })),
+    control: results.webhooks.takeOver,
+  },
+  {
     name: 'remove a webhook',
     files: ['results/Webhooks'],
     route: `DELETE ${HUNT}/webhooks/{webhook}`,
