@@ -24,6 +24,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/teams"
+	"cairn/cluster/hunt/webhook"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/game/view"
@@ -113,7 +114,8 @@ func (s *sim) storeSecrets() needles {
 		if err != nil {
 			return err
 		}
-		hook, _, err := session.game.Webhooks.Add(ctx, session.Session, "k", "https://example.org/path-manatee", nil)
+		sub := webhook.Subscription{URL: "https://example.org/path-manatee"}
+		hook, _, err := session.game.Webhooks.Add(ctx, session.Session, "k", sub)
 		if err != nil {
 			return err
 		}

@@ -135,7 +135,8 @@ func (o *staff) signIn() {
 	o.expectRole(sessions[0], "")
 }
 
-// subscribe adds and removes a webhook. Its hunt has no events, because a delivery would leave the simulation.
+// subscribe adds, stops, resumes and removes a webhook. Its hunt has no events, because a delivery would leave the
+// simulation.
 func (o *staff) subscribe() {
 	var w *webhook.Webhook
 	o.must("add a webhook", o.as, func(ctx context.Context, s *gameSession) (err error) {
@@ -144,7 +145,14 @@ func (o *staff) subscribe() {
 	})
 
 	w.Delivered = 7
-	o.propose(&catalog.SetWebhookProgress{ID: w.ID, Progress: wire.Marshal(w.Progress)})
+	o.propose(&catalog.SetWebhookProgress{ID: w.ID, Progress: wire.Marshal(w.Progress), Stop: true})
+	o.must("wake and resume the webhook", o.as, func(ctx context.Context, s *gameSession) error {
+		wake := &catalog.WakeWebhooks{Hunts: []catalog.Wake{{Hunt: s.Ref().Incarnation}}}
+		if _, err := s.node.Meta.Propose(ctx, wake); err != nil {
+			return err
+		}
+		return onlyErr(s.game.Webhooks.TakeOver(ctx, s.Session, w.ID))
+	})
 	deliveries := func(_ context.Context, s *gameSession) (any, error) {
 		list, err := s.game.Webhooks.List(s.Session)
 		var counts []uint64
