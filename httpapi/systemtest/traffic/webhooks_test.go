@@ -218,8 +218,8 @@ func TestWebhookReportsEveryChange(t *testing.T) {
 			{"POST", red + "/adjustments", `{"kind": "points", "value": 3, "reason": "A song"}`, 12},
 			{"POST", run + "/rejudge?confirm=true", rustIsWrong, 2},
 			{"PATCH", red + "?confirm=true", `{"status": "disqualified"}`, 2},
-			{"POST", red + "/reset?confirm=true", ``, 0},
-			{"DELETE", red + "?confirm=true", ``, 0},
+			{"POST", red + "/reset", ``, 0},
+			{"DELETE", red, ``, 0},
 		}
 		for i, step := range steps {
 			time.Sleep(5 * time.Second) // the delivery rests

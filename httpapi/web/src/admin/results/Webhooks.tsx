@@ -15,7 +15,7 @@ type Webhook = Schemas['Webhook'];
 type EventType = keyof typeof t.types;
 
 const types = Object.keys(t.types) as EventType[];
-const defaultTypes = types.filter((type) => type !== 'team.changed');
+const defaultTypes: EventType[] = types.filter((type) => type !== 'team.changed');
 
 const INTERVAL = 5000;
 /** The milliseconds from an event until its delivery has succeeded or failed. A receiver has 15 s to respond. */
