@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"path/filepath"
 	"regexp"
 	"testing"
 
@@ -13,9 +14,11 @@ func TestNoticeAndEventCommands(t *testing.T) {
 	mustRun(t, node, "team", "add", "maze", "blue", "--name", "Blue")
 	mustRun(t, node, "team", "adjust", "maze", "red", "points", "-5", "--reason", "late")
 
+	cursor := filepath.Join(t.TempDir(), "cursor")
 	notice := func(text string, flags ...string) []string {
 		return append([]string{"api", "sendNotice", "-f", "hunt=maze", "-f", "text=" + text}, flags...)
 	}
+	kept := func(flags ...string) []string { return append([]string{"events", "maze", "--cursor", cursor}, flags...) }
 	for _, tt := range []struct {
 		args []string
 		code int
@@ -29,6 +32,11 @@ func TestNoticeAndEventCommands(t *testing.T) {
 		{[]string{"events", "maze", "--count", "1"}, command.ExitOK, `^hunt +\{"version":1,"state":"open"\}\n$`},
 		{[]string{"events", "maze", "--after", "0", "--type", "notice", "--count", "2", "-o", "json"}, command.ExitOK, `^\{"event":"notice","id":"1.0.1","data":\{"id":"1".*\n.*"Hurry".*\n$`},
 		{[]string{"events", "maze", "--type", "solve"}, command.ExitUsage, `not one of`},
+		{kept("--count", "2"), command.ExitOK, `^registered +\{"id":"\w+","team":"blue".*\nregistered .*"team":"red".*\n$`},
+		{kept("--once", "-o", "json"), command.ExitOK, `^\{"event":"adjustment","id":"\w+","data":.*"score":-5.*\n$`},
+		{kept("--once"), command.ExitOK, `^$`},
+		{kept("--after", "0"), command.ExitUsage, `do not apply`},
+		{[]string{"events", "maze", "--timeline", "--count", "3"}, command.ExitOK, `^(.*\n){2}adjustment .*\n$`},
 		{[]string{"leaderboard", "maze", "--all"}, command.ExitOK, `\n +1 +blue .*\n +2 +red +Red +-5 `},
 		{[]string{"leaderboard", "maze", "--history"}, command.ExitOK, `^TEAM .*\nred +Red .* -5\n$`},
 	} {

@@ -28,6 +28,8 @@ func eventsCommand(a *command.App) *cobra.Command {
 	var after string
 	var types []string
 	var count int
+	var timeline bool
+	var options timelineOptions
 	cmd := &cobra.Command{
 		Use:     "events HUNT",
 		Short:   "Print a hunt's events as they happen",
@@ -35,15 +37,32 @@ func eventsCommand(a *command.App) *cobra.Command {
 		Long: `Print one line per event until interrupted: its type and its data, or with -o json an
 object with event, id and data. Everyone gets hunt, leaderboard and notice events. A team's
 token adds team (its timeline), and an organizer's adds submission, progress and inbox. If a node
-fails, the command continues on another. A reset event reports that events were omitted.`,
+fails, the command continues on another. A reset event reports that events were omitted.
+
+With --timeline, print every event of every team instead, from the first on and without gaps.
+--cursor keeps the position in a file, and the next call continues there. Three further lines
+say what to read again: restarted (discard the earlier events), changed_teams (their earlier
+events) and scores_changed (the leaderboard).`,
 		Example: `  cairn events lighthouse --type submission -o json | jq 'select(.data.verdict == "correct")'
-  cairn events lighthouse --type notice --count 1`,
+  cairn events lighthouse --type notice --count 1
+  cairn events lighthouse --cursor lighthouse.cursor --once -o json >> events.ndjson`,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			if i := slices.IndexFunc(types, func(t string) bool { return !slices.Contains(eventTypes, t) }); i >= 0 {
 				return command.Usagef("--type %q is not one of %s", types[i], strings.Join(eventTypes, ", "))
 			}
 			if count < 0 {
 				return command.Usagef("--count must not be negative")
+			}
+
+			if timeline || options != (timelineOptions{}) {
+				if after != "" || len(types) > 0 {
+					return command.Usagef("--after and --type do not apply to the timeline")
+				}
+				options.count = count
+				if err := options.follow(ctx, a, c, fsm.HuntID(args[0])); ctx.Err() == nil {
+					return err
+				}
+				return nil
 			}
 
 			printed := 0
@@ -72,6 +91,9 @@ fails, the command continues on another. A reset event reports that events were 
 		"after", "", "resume after the event with this `ID`; 0: start with the team's whole timeline and all notices")
 	f.StringSliceVar(&types, "type", nil, "print only events of this `TYPE`; may be repeated")
 	f.IntVar(&count, "count", 0, "exit after `N` events")
+	f.BoolVar(&timeline, "timeline", false, "print the events of all teams' timelines")
+	f.StringVar(&options.cursorFile, "cursor", "", "keep the position in this `FILE`; implies --timeline")
+	f.BoolVar(&options.once, "once", false, "exit when no event is left; implies --timeline")
 	return a.Online(cmd)
 }
 
