@@ -421,7 +421,7 @@ var Mutants = slices.Concat(splitMutants, loadMutants, layoutMutants, stateMutan
 			},
 		},
 	},
-}, documentMutants, unloadMutants)
+}, timelineMutants, documentMutants, unloadMutants)
 
 const mutantFast = `package raftgroup
 

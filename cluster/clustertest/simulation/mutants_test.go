@@ -127,6 +127,9 @@ var (
 		"shift-new-key": "TestInterruptedShift",
 		"shift-partial": "TestInterruptedShift",
 
+		"timeline-skips-team": "TestWarehouseResumes",
+		"timeline-quiet-edit": "TestWarehouseResumes",
+
 		"prize-overrun":        "TestPrizesRunOut",
 		"prize-early-win":      "TestPrizesRunOut",
 		"prize-reset-forgets":  "TestPrizesRunOut",

@@ -15,7 +15,8 @@ import (
 )
 
 // Scripts are the five workloads that play beside the quiz, each in a hunt of its own. They have the rules that the
-// quiz's model lacks: LiveUpdates, PrizeClaims, StaffPrizes, PlayTiming and PlayOffline.
+// quiz's model lacks: LiveUpdates, PrizeClaims, StaffPrizes, PlayTiming and PlayOffline. A Warehouse follows the quiz,
+// and each of their hunts that has no prizes.
 type Scripts struct {
 	Live   *LiveUpdates
 	Claims *PrizeClaims
@@ -26,6 +27,9 @@ type Scripts struct {
 	stop    context.CancelFunc
 	playing sync.WaitGroup
 	errs    [5]error // of each script
+
+	warehouses []*Warehouse
+	following  sync.WaitGroup
 }
 
 // OpenScripts creates the hunts that must exist before the faults begin.
@@ -48,11 +52,18 @@ func (s *Scripts) Start(ctx context.Context, d, faults time.Duration) {
 	s.playing.Go(func() { s.errs[2] = PlayOffline(ctx, s.client, s.timeout, d) })
 	s.playing.Go(func() { s.errs[3] = s.Claims.Play(ctx, faults) })
 	s.playing.Go(func() { s.errs[4] = s.Staff.Play(ctx, d) })
+
+	for _, hunt := range []fsm.HuntID{HuntID, LiveID, timingHunt.Hunt, offlineTeam.Hunt} {
+		w := &Warehouse{Client: s.client, Hunt: hunt, Timeout: s.timeout}
+		s.warehouses = append(s.warehouses, w)
+		s.following.Go(func() { w.Follow(ctx, d/20) })
+	}
 }
 
 // Await waits for the steps that the faults have delayed, and stops the scripts after the given time. It returns an
 // error if a script did not finish, or got a wrong response.
 func (s *Scripts) Await(within time.Duration) error {
+	defer s.following.Wait()
 	defer s.stop()
 	defer time.AfterFunc(within, s.stop).Stop()
 	s.playing.Wait()
@@ -63,6 +74,20 @@ func (s *Scripts) Await(within time.Duration) error {
 func (s *Scripts) Audit(ctx context.Context, nodes []int) {
 	s.Claims.Audit(ctx, nodes)
 	s.Staff.Audit(ctx, nodes)
+}
+
+// CheckWarehouses returns the first finding of Warehouse.Check. Await must have returned, and the cluster must be healthy.
+// timeout applies to each call.
+func (s *Scripts) CheckWarehouses(ctx context.Context, nodes []int, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute) // well above fsm.MaxLead
+	defer cancel()
+	for _, w := range s.warehouses {
+		w.Timeout = timeout
+		if err := w.Check(ctx, nodes); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // script is a sequence of changes to a hunt that has no other client.

@@ -369,6 +369,9 @@ func (r *rig) checkClients(w jepsen.Workload, timeout time.Duration, report repo
 	if err := r.phones.Check(r.ctx, r.wanted(), min(timeout, 2*deliverWithin)); err != nil {
 		report("phones", "%v", err)
 	}
+	if err := r.scripts.CheckWarehouses(r.ctx, r.wanted(), auditTimeout); err != nil {
+		report("warehouse", "%v", err)
+	}
 	pushed, polled := r.phones.Stop()
 	r.count.add("pushed states", pushed)
 	r.count.add("polled states", polled)

@@ -242,6 +242,11 @@ func (r *run) audit(ctx context.Context) {
 		}
 		r.phones.Stop()
 	}
+	if r.scripts != nil {
+		if err := r.scripts.CheckWarehouses(ctx, nodes, callTimeout); err != nil {
+			r.t.Error(err)
+		}
+	}
 	if r.plan.has("backup") {
 		if err := r.recordBackup(nodes[0]); err != nil {
 			r.t.Errorf("a backup after the last fault: %v", err)
