@@ -8,6 +8,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // follower reads ListEvents as a client does, and fails if it gets an event twice.
@@ -169,6 +170,34 @@ func TestDeletionOutlivesTombstone(t *testing.T) {
 		if !f.seen[deletion] {
 			t.Errorf("the deletion is not among %v", f.seen)
 		}
+	}
+}
+
+// TestStoredWebhookCursor continues from a cursor as version 2.1 stores it, between two solves of one microsecond.
+func TestStoredWebhookCursor(t *testing.T) {
+	type storedCursor struct {
+		At   fsm.Time   `cbor:"1,keyasint,omitempty"`
+		Team fsm.TeamID `cbor:"2,keyasint,omitempty"`
+		Seq  uint32     `cbor:"3,keyasint,omitempty"`
+	}
+	stored := wire.Marshal(storedCursor{epoch, benchTeam(1), 5})
+	m := populated(t, 3, 8) // each team's records 5 and 9 are solves
+	tick(t, m, fsm.HuntRef{ID: "h", Incarnation: 1})
+	cursor := view.RangeCursor{Slots: m.Info().Range}
+	if err := wire.UnmarshalStrict(stored, &cursor.After); err != nil {
+		t.Fatal(err)
+	}
+
+	var got []string
+	for _, each := range m.Milestones("h", 1, []view.RangeCursor{cursor}, 10)[0].List {
+		got = append(got, fmt.Sprintf("%s %d", each.Team, each.Seq))
+	}
+
+	if want := []string{"team-000001 9", "team-000002 5", "team-000002 9"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if again := wire.Marshal(cursor.After); !slices.Equal(again, stored) { // for a rollback
+		t.Errorf("the cursor %x is stored again as %x", stored, again)
 	}
 }
 

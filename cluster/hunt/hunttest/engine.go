@@ -453,8 +453,9 @@ func (metadata) Leads() bool                  { return true }
 func (metadata) Version() string              { return "test" }
 func (m metadata) Now() fsm.Time              { return m.e.Now() }
 
-// CheckLevel allows everything, because the engine is at the latest level.
-func (metadata) CheckLevel(context.Context, any) error { return nil }
+func (m metadata) CheckLevel(_ context.Context, v any) error {
+	return feature.Check(v, m.State().Level())
+}
 
 func (m metadata) State() *controller.State {
 	m.e.mu.Lock()

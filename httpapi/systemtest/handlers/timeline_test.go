@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/partition"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -181,7 +182,7 @@ func TestTimelineSaysWhatToReadAgain(t *testing.T) {
 
 func TestWebhookReportsChangedTeams(t *testing.T) {
 	t.Parallel()
-	s, receiver := newWebhookServer(), hunttest.StartWebhookReceiver(t)
+	s, receiver := newWebhookServer(feature.Latest), hunttest.StartWebhookReceiver(t)
 	organize := func(method, path, body string) {
 		t.Helper()
 		if a := s.doConfirming(t, method, "/v1/hunts"+path, apitest.Organizer, body); a.status >= 300 {
@@ -228,6 +229,21 @@ func TestWebhookReportsChangedTeams(t *testing.T) {
 	await("reset 0")
 	organize("DELETE", "/h/teams/red", "")
 	await("deleted 0")
+}
+
+func TestTimelineAwaitsTheUpgrade(t *testing.T) {
+	s := newWebhookServer(6)
+	s.withMaze(t)
+
+	for _, a := range []response{
+		s.do(t, "GET", "/v1/hunts/maze/timeline", apitest.Organizer, ""),
+		s.do(t, "POST", "/v1/hunts/maze/webhooks", apitest.Organizer,
+			`{"url":"http://127.0.0.1:1","events":["team.changed"]}`),
+	} {
+		if a.status != 409 || !strings.Contains(a.body, "needs feature level 7") {
+			t.Errorf("at level 6: %d %s", a.status, a.body)
+		}
+	}
 }
 
 // BenchmarkTimeline reads a hunt's timeline through the handler, in the largest pages. The teams have played at the
