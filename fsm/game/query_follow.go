@@ -9,10 +9,10 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// A client follows a hunt with a view.Cursor for each range of slots. It orders a record by the log time of its command,
-// even if the record was played offline, and the log time never goes back with a clock. So a client that has all
-// records before some time can miss none, whichever replica or partition it reads next. No queue and no index of events
-// is needed: a read visits the teams that have a later record, and ends at once if the hunt has none.
+// A client follows a hunt with a view.Cursor for each range of slots. It orders a record by the log time of its
+// command, even if the record was played offline, and the log time never goes back with a clock. So a client that has
+// all records before some time can miss none, whichever replica or partition it reads next. No queue and no index of
+// events is needed: a read visits the teams that have a later record, and ends at once if the hunt has none.
 //
 // This file has what the two queries share. ListEvents reads all records, and ListMilestones those for webhooks.
 

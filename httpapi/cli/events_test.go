@@ -18,7 +18,9 @@ func TestNoticeAndEventCommands(t *testing.T) {
 	notice := func(text string, flags ...string) []string {
 		return append([]string{"api", "sendNotice", "-f", "hunt=maze", "-f", "text=" + text}, flags...)
 	}
-	kept := func(flags ...string) []string { return append([]string{"events", "maze", "--cursor", cursor}, flags...) }
+	kept := func(flags ...string) []string {
+		return append([]string{"events", "maze", "--cursor", cursor}, flags...)
+	}
 	for _, tt := range []struct {
 		args []string
 		code int

@@ -13,7 +13,7 @@ var (
 		Doc: "The response has the secret with which the receiver verifies signatures. Webhooks ignore the " +
 			"freeze. A webhook ends when the token that created it is revoked or expires, unless another token " +
 			"has taken it over.",
-		Errors:   []fsm.Kind{fsm.KeyReused},
+		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused},
 		Statuses: createdOnce, Keyed: true, Fresh: true, GrantsAccess: true,
 		Sample: `{"url": "https://example.org/hook", "events": ["clue.solved"]}`,
 	})

@@ -76,8 +76,8 @@ func (s *Scripts) Audit(ctx context.Context, nodes []int) {
 	s.Staff.Audit(ctx, nodes)
 }
 
-// CheckWarehouses returns the first finding of Warehouse.Check. Await must have returned, and the cluster must be healthy.
-// timeout applies to each call.
+// CheckWarehouses returns the first finding of Warehouse.Check. Await must have returned, and the cluster must be
+// healthy. timeout applies to each call.
 func (s *Scripts) CheckWarehouses(ctx context.Context, nodes []int, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute) // well above fsm.MaxLead
 	defer cancel()

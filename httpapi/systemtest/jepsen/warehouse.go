@@ -112,7 +112,8 @@ func (w *Warehouse) check(ctx context.Context, node int) (err error) {
 
 	admin := w.Client.asAdmin(node)
 	timelines := map[fsm.TeamID][]rest.Event{}
-	for page, err := range client.Pages(ctx, admin, rest.ListTeams, rest.TeamsParams{Hunt: w.Hunt, PageSize: pageSize}) {
+	teams := rest.TeamsParams{Hunt: w.Hunt, PageSize: pageSize}
+	for page, err := range client.Pages(ctx, admin, rest.ListTeams, teams) {
 		if err != nil {
 			return err
 		}

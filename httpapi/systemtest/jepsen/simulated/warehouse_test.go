@@ -40,7 +40,8 @@ func TestWarehouseResumes(t *testing.T) {
 		play := func(first, end int) {
 			for n := first; n < end; n++ {
 				check(client.Call(ctx, r.admin(0), rest.CreateTeam, hunt, rest.NewTeam{ID: team(n).Team, Name: "T"}))
-				check(client.Call(ctx, r.admin(1), rest.SubmitGuess, team(n), rest.NewSubmission{Clue: "a", Answer: "x"}))
+				guess := rest.NewSubmission{Clue: "a", Answer: "x"}
+				check(client.Call(ctx, r.admin(1), rest.SubmitGuess, team(n), guess))
 			}
 		}
 		w := &jepsen.Warehouse{Client: r.client, Hunt: hunt.Hunt, Timeout: callTimeout}
