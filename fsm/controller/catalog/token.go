@@ -33,8 +33,8 @@ type Token struct {
 	Accepted fsm.Time `cbor:"13,keyasint,omitempty"` // zero until the invitation is accepted
 	// Account identifies a person at an identity provider. Such a token has no secret, only sessions.
 	Account string `cbor:"14,keyasint,omitempty"`
-	// Owner is the owner that a creator's token signs in as, the owner whose hunts a reader reads, or the owner of Hunt.
-	// It is empty for the admin.
+	// Owner is the owner that a creator's token signs in as, the owner whose hunts a reader reads, or the owner of
+	// Hunt. It is empty for the admin.
 	Owner string `cbor:"150,keyasint,omitempty"`
 }
 
