@@ -40,10 +40,16 @@ func (s *scheduler) openRepository(ctx context.Context) error {
 		Announce:   s.announce,
 		Announced:  ledger.Announced(),
 	})
-	if err == nil {
-		s.branchState = branchState{branch: st.BackupBranch(), repo: repo}
+	if err != nil {
+		return err
 	}
-	return err
+
+	last, _ := s.lastScheduled()
+	if name, ok := repository.ParseName(StoredName(last)); ok && last.Branch == st.BackupBranch() {
+		repo.Expect(name)
+	}
+	s.branchState = branchState{branch: st.BackupBranch(), repo: repo}
+	return nil
 }
 
 // confirmTerm brings the controller's state up to date. It returns NotLeader unless this node has still led in the

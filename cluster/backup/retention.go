@@ -92,6 +92,11 @@ func (s *scheduler) confirmedNow() (now time.Time, known bool) {
 }
 
 func (s *scheduler) policy(backups []repository.Description) []bool {
+	for i, b := range backups {
+		if b.Started.IsZero() { // its manifest cannot be read
+			backups[i].Started = startOf(b.ID)
+		}
+	}
 	now, _ := s.confirmedNow()
 	return s.conf.Schedule.expired(backups, now)
 }

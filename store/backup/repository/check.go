@@ -70,7 +70,7 @@ func (r *Repository) refresh(ctx context.Context) error {
 	delete(branches, r.conf.Branch)
 
 	var contents Contents
-	var unreadable []Name
+	var unreadable, withheld []Name
 	manifests := map[Name]*manifest{}
 	newest := new(manifest)
 	for _, name := range own.names {
@@ -78,6 +78,9 @@ func (r *Repository) refresh(ctx context.Context) error {
 		if m == nil {
 			if m, err = readManifest(ctx, r.conf.Store, name, anyLevel); isCorrupt(err) {
 				unreadable = append(unreadable, name)
+				if errors.Is(err, errNoContent) {
+					withheld = append(withheld, name)
+				}
 				contents.Backups = append(contents.Backups, Listed{Name: name})
 				continue
 			} else if err != nil {
@@ -103,7 +106,8 @@ func (r *Repository) refresh(ctx context.Context) error {
 	// manifest is thus deleted only if it is still unreadable then.
 	isNew := func(name Name) bool { return !slices.Contains(r.unreadable, name) }
 	r.needsBackup = r.needsBackup || slices.ContainsFunc(unreadable, isNew)
-	r.unreadable = unreadable
+	r.unreadable, r.withheld = unreadable, withheld
+	r.noteManifests(own.names, newest)
 
 	if newest.name != r.newest.name {
 		r.reusable = nil

@@ -23,6 +23,8 @@ const (
 	// maxGaps is the number of gaps that a manifest keeps; see manifest.Gaps. A late manifest is thus still recognized
 	// after that many changes of leader.
 	maxGaps = 100
+	// maxEarlier is the number of names in manifest.Earlier. Beyond it, the oldest are omitted.
+	maxEarlier = 1000
 )
 
 // Name identifies a backup in a store.
@@ -89,6 +91,8 @@ type manifest struct {
 	// Gaps has a pair of sequence numbers for this backup and each of its ancestors whose number did not directly
 	// follow its parent's: the parent's number, and its own. See supersedes.
 	Gaps [][2]uint64 `json:"gaps"`
+	// Earlier names the manifests of the branch that existed when this manifest was written; see confirmListing.
+	Earlier []string `json:"earlier,omitempty"`
 
 	// Lists and Index are concatenated names of objects. The objects of Lists, read in order, hold the names of the
 	// objects of all sections. The objects of Index hold the index, which describes each section and says how many

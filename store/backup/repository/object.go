@@ -140,7 +140,7 @@ func get(ctx context.Context, s Store, name string) (payload []byte, err error) 
 	}
 
 	if !isCorrupt(err) {
-		err = fmt.Errorf("%w: %v", backup.ErrCorrupt, err)
+		err = fmt.Errorf("%w: %v", errNoContent, err)
 	}
 	return nil, err
 }
@@ -153,7 +153,7 @@ func getOnce(ctx context.Context, s Store, name string) ([]byte, error) {
 	var stored limitedBuffer
 	switch err := s.Get(ctx, name, &stored); {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("%w: %s is missing", backup.ErrCorrupt, name)
+		return nil, fmt.Errorf("%w: %s is missing", errNoContent, name)
 	case err != nil:
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
@@ -164,6 +164,10 @@ func getOnce(ctx context.Context, s Store, name string) ([]byte, error) {
 	}
 	return stored[:size], nil
 }
+
+// errNoContent is the backup.ErrCorrupt of a file that the store has not returned at all. Unlike a failed checksum, it
+// does not prove that the file is damaged.
+var errNoContent = fmt.Errorf("%w", backup.ErrCorrupt)
 
 func isCorrupt(err error) bool { return errors.Is(err, backup.ErrCorrupt) }
 

@@ -18,6 +18,7 @@ import (
 // manifest that arrives after a later backup has begun is superseded by that backup, and does not count.
 
 // Policy decides which backups have expired. It gets all backups, the oldest first, and returns a value for each.
+// The description of a backup whose manifest cannot be read has only its ID.
 type Policy func([]Description) (expired []bool)
 
 // Prunable reports whether Prune would delete a manifest, as far as that is known without accessing the store.
@@ -50,6 +51,9 @@ func (r *Repository) obsolete(policy Policy) (names []Name) {
 	for i, expired := range policy(descriptions) {
 		kept[backups[i].name] = !expired
 	}
+	for _, name := range r.withheld {
+		kept[name] = !r.withheldExpired(name, policy)
+	}
 
 	for _, name := range r.names {
 		if !kept[name] && name.Sequence < r.horizon() && !r.inOtherHistory(name) {
@@ -64,6 +68,9 @@ func (r *Repository) obsolete(policy Policy) (names []Name) {
 // ErrNeedsBackup. After an error or a crash, the remaining backups are intact.
 func (r *Repository) Prune(ctx context.Context, policy Policy) (needed map[ObjectName]bool, _ error) {
 	if err := r.refresh(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.confirmListing(ctx, 0); err != nil {
 		return nil, err
 	}
 
@@ -98,8 +105,9 @@ func (r *Repository) Prune(ctx context.Context, policy Policy) (needed map[Objec
 	}
 	maps.DeleteFunc(r.damaged, func(name ObjectName, _ bool) bool { return !needed[name] })
 
+	spared := r.lastWithheld(present)
 	maps.DeleteFunc(present, func(name ObjectName, _ bool) bool {
-		return needed[name] || name.sequence() > r.horizon()
+		return needed[name] || name.sequence() > r.horizon() || name.sequence() <= spared
 	})
 	return needed, r.deleteObjects(ctx, present)
 }
@@ -110,11 +118,13 @@ func (r *Repository) deleteManifests(ctx context.Context, names []Name) error {
 			return fmt.Errorf("delete %s: %w", name, err)
 		}
 		delete(r.manifests, name)
+		r.exists[name] = false
 	}
 
 	deleted := func(name Name) bool { return slices.Contains(names, name) }
 	r.names = slices.DeleteFunc(r.names, deleted)
 	r.unreadable = slices.DeleteFunc(r.unreadable, deleted)
+	r.withheld = slices.DeleteFunc(r.withheld, deleted)
 	return nil
 }
 
@@ -145,6 +155,9 @@ func (w *Writer) discardUnneeded(wanted []ObjectName, knownFull bool) error {
 		return err
 	}
 	if err := r.refresh(w.ctx); err != nil {
+		return err
+	}
+	if err := r.confirmListing(w.ctx, 0); err != nil {
 		return err
 	}
 	if knownFull {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/hkdf"
 	"crypto/sha256"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -53,6 +54,13 @@ type Repository struct {
 	others     []Other
 	forkStored bool
 
+	// exists has the manifests of which the Repository has heard. A manifest is true until it is known to be gone.
+	exists map[Name]bool
+	// withheld are the unreadable manifests, and withheldLists the damaged lists, that the store has not returned at all.
+	// They may be intact.
+	withheld      []Name
+	withheldLists map[ObjectName]bool
+
 	begun     uint64 // the highest sequence number of a backup that this Repository has begun
 	attempted uint64 // the highest number of a manifest that it has tried to store
 	committed uint64 // the highest number of a manifest that it has stored
@@ -94,6 +102,9 @@ func New(conf Config) (*Repository, error) {
 		unchecked:  map[ObjectName]bool{},
 		brokenOff:  map[ObjectName]bool{},
 		damaged:    map[ObjectName]bool{},
+
+		exists:        map[Name]bool{},
+		withheldLists: map[ObjectName]bool{},
 	}, err
 }
 
@@ -131,6 +142,7 @@ func (r *Repository) backups() (all []*manifest) {
 // so the result is then incomplete.
 func (r *Repository) objectsOf(ctx context.Context, backups ...*manifest) (map[ObjectName]bool, error) {
 	objects := map[ObjectName]bool{}
+	clear(r.withheldLists)
 	for _, m := range backups {
 		for _, name := range splitNames(m.Index) {
 			objects[name] = true
@@ -145,6 +157,7 @@ func (r *Repository) objectsOf(ctx context.Context, backups ...*manifest) (map[O
 			joined, err := get(ctx, r.conf.Store, list.path(r.conf.Branch))
 			if isCorrupt(err) {
 				r.markDamaged(list)
+				r.withheldLists[list] = errors.Is(err, errNoContent)
 			} else if err != nil {
 				return nil, err
 			}

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"slices"
 	"sync"
@@ -82,6 +83,10 @@ type Writer struct {
 // Writer.
 func (r *Repository) Begin(ctx context.Context) (*Writer, error) {
 	if err := r.refresh(ctx); err != nil {
+		return nil, err
+	}
+	// This backup would supersede a newer parent that the listing has omitted.
+	if err := r.confirmListing(ctx, r.newest.name.Sequence); err != nil {
 		return nil, err
 	}
 	if r.reusable == nil || r.interrupted || r.relist {
@@ -351,6 +356,7 @@ func (w *Writer) Commit(d Description, needed func(hash [sha256.Size]byte) bool)
 		}
 	}
 	m.follow(r.newest)
+	m.Earlier = r.existingManifests()
 	payload, err := json.Marshal(m)
 	if err != nil {
 		return Result{}, err
@@ -406,6 +412,8 @@ func (w *Writer) index(needed func(hash [sha256.Size]byte) bool) (index []byte, 
 func (r *Repository) adopt(m *manifest, objects []ObjectName) {
 	r.committed = m.name.Sequence
 	r.names = append(r.names, m.name)
+	maps.DeleteFunc(r.exists, func(_ Name, exists bool) bool { return !exists }) // m does not name them
+	r.exists[m.name] = true
 	r.manifests[m.name] = m
 	r.newest = m
 	r.interrupted = false
