@@ -247,6 +247,8 @@ func (n *Node) startLoops() {
 		n.watchFiles,                   // exits if files of the data directory are deleted
 		n.upgrades.Run,                 // finalizes upgrades that are due
 		n.backups.ExpireUpgradeBackups, // deletes old backups that upgrades have taken
+		n.backups.ExpireLocalBackups,   // deletes a single server's backups after they have ended
+		n.backups.WatchFormer,          // notices when a former destination has been cleared
 		n.backups.LogWarnings,          // logs problems with backups
 		n.replicas.RecordSpreads,       // records hunts that have outgrown their home slot
 		unloadIdle,                     // unloads idle hunts, and loads those that have work to do

@@ -289,6 +289,9 @@ func (n *Node) buildControlPlane() {
 		Log:      n.log,
 
 		ConfirmedNow: n.confirmedNow,
+		HasLostData: func() bool {
+			return n.HasLostReplica() || len(n.blobs.Lost(1)) > 0 || len(n.replicas.QuarantinedHunts()) > 0
+		},
 	})
 	n.upgrades = upgrade.New(n.router, upgrade.Config{
 		Controller: n.meta,

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cairn/cluster/backup"
+	"cairn/cluster/condition"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -28,7 +29,7 @@ type Backups interface {
 	CreateBackup(ctx context.Context, req backup.Request, w io.Writer) error
 	ListBackups(ctx context.Context) (*rest.Backups, error)
 	// AcceptBackupDestination is [backup.Service.Accept].
-	AcceptBackupDestination(ctx context.Context, act audit.Act) (table.BackupLedger, error)
+	AcceptBackupDestination(ctx context.Context, act audit.Act) (backup.Accepted, error)
 }
 
 func createBackup(c *call, _ rest.None, in rest.NewBackup) error {
@@ -112,21 +113,25 @@ func listBackups(c *call, _, _ rest.None) (*rest.Backups, error) {
 }
 
 // AcceptBackupDestination implements Backups.
-func (n Node) AcceptBackupDestination(ctx context.Context, act audit.Act) (table.BackupLedger, error) {
+func (n Node) AcceptBackupDestination(ctx context.Context, act audit.Act) (backup.Accepted, error) {
 	return n.Backups().Accept(ctx, act)
 }
 
 func acceptBackupDestination(c *call, _, _ rest.None) (*rest.AcceptedDestination, error) {
-	ledger, err := c.cluster.AcceptBackupDestination(c.Ctx, c.session.Act())
+	accepted, err := c.cluster.AcceptBackupDestination(c.Ctx, c.session.Act())
 	if err != nil {
 		return nil, err
 	}
 
 	out := &rest.AcceptedDestination{Warnings: []string{}, OtherBranches: []string{}}
-	for _, m := range ledger.Mismatches {
+	for _, m := range accepted.Mismatches {
 		out.Warnings = append(out.Warnings, backup.MismatchCode(m.Kind))
 	}
-	for _, other := range ledger.Others {
+	if len(accepted.Former) > 0 {
+		out.Warnings = append(out.Warnings, condition.BackupFormer.Code)
+		out.FormerDestinations = accepted.Former
+	}
+	for _, other := range accepted.Others {
 		out.OtherBranches = append(out.OtherBranches, other.ID)
 	}
 	return out, nil

@@ -21,6 +21,7 @@
 //	blobs/, cache/       uploaded files, and a cache of them; see OpenBlobs
 //	documents/           the hunts' documents; see OpenDocuments
 //	upgrade/             a backup from before an upgrade; see UpgradePath
+//	local-backups/       a single server's backups, if they cannot be beside the directory; see package cluster/backup
 //	quarantine/          the last corrupt log, kept for inspection
 //
 // The package makes three guarantees:

@@ -6,6 +6,7 @@ import (
 	"crypto/cipher"
 	"crypto/hkdf"
 	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -42,7 +43,24 @@ var ErrKey = errors.New("the data directory is encrypted")
 // Keys encrypt the small files of a data directory, which hold the node's identity; see Dir.WriteFile. Logs, snapshots
 // and uploads are not encrypted. The first key encrypts, and any key decrypts, so an operator changes the key by
 // putting a new key first. Without keys, files are written in the clear.
-type Keys []cipher.AEAD
+type Keys []key
+
+type key struct {
+	cipher.AEAD
+	id string // identifies the key without revealing it
+}
+
+// ID identifies the first key, without revealing it. k must not be empty.
+func (k Keys) ID() string { return k[0].id }
+
+// Seal encrypts a small secret with the first key. purpose must not be the name of a small file. k must not be empty.
+func (k Keys) Seal(purpose string, secret []byte) []byte { return k.encrypt(purpose, secret) }
+
+// Unseal is the inverse of Seal. It returns false if k lacks the key.
+func (k Keys) Unseal(purpose string, sealed []byte) (secret []byte, ok bool) {
+	secret, _, err := k.decrypt(purpose, sealed)
+	return secret, err == nil && bytes.HasPrefix(sealed, []byte(encryptedMagic))
+}
 
 // ReadKeyFile reads the keys of the data directory dir, which need not exist. The file has one key
 // per line, each of at least 32 printable ASCII characters. It may be a symbolic link or a pipe,
@@ -107,16 +125,18 @@ func ParseKeys(text []byte) (Keys, error) {
 }
 
 // newKey derives a key with HKDF (RFC 5869), which assumes a random secret and not a password.
-func newKey(secret string) (cipher.AEAD, error) {
-	key, err := hkdf.Key(sha256.New, []byte(secret), nil, "cairn/key file/1", 32)
+func newKey(secret string) (key, error) {
+	const keySize, idSize = 32, 16
+	derived, err := hkdf.Key(sha256.New, []byte(secret), nil, "cairn/key file/1", keySize+idSize)
 	if err != nil {
-		return nil, err
+		return key{}, err
 	}
-	block, err := aes.NewCipher(key)
+	block, err := aes.NewCipher(derived[:keySize])
 	if err != nil {
-		return nil, err
+		return key{}, err
 	}
-	return cipher.NewGCMWithRandomNonce(block)
+	aead, err := cipher.NewGCMWithRandomNonce(block)
+	return key{aead, hex.EncodeToString(derived[keySize:])}, err
 }
 
 // within reports whether the file that path resolves to is below dir.
@@ -225,3 +245,6 @@ func (d *Dir) reencrypt() error {
 
 // Encrypted reports whether the directory was opened with keys.
 func (d *Dir) Encrypted() bool { return len(d.opts.Keys) > 0 }
+
+// Keys returns Options.Keys.
+func (d *Dir) Keys() Keys { return d.opts.Keys }

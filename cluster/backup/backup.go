@@ -86,6 +86,8 @@ type Config struct {
 
 	// ConfirmedNow is that of engine.Metadata. A clock that is ahead must delete no backup.
 	ConfirmedNow func(period time.Duration) fsm.Time
+	// HasLostData reports whether a backup may have the last copy of something that this node has lost.
+	HasLostData func() bool
 }
 
 // Service is one node's part in backups. It is safe for concurrent use.
@@ -95,6 +97,11 @@ type Service struct {
 	writing chan struct{}          // semaphore of capacity 1
 	health  atomic.Pointer[health] // never nil
 	pending atomic.Pointer[pendingChange]
+
+	local      bool        // the destination is Schedule.Local; see local.go
+	localInUse atomic.Bool // that directory exists, or the cluster has had a hunt
+
+	former atomic.Pointer[formerState] // nil until WatchFormer has looked
 
 	missed atomic.Bool // this node's directory lacked the backup that noteSharedDirectory has last looked for
 
@@ -110,6 +117,7 @@ func New(ctx context.Context, conf Config) *Service {
 	s := &Service{conf: conf, ctx: ctx, writing: make(chan struct{}, 1), stopping: make(chan chan error)}
 	s.adminRemovals, s.otherRemovals = make(chan struct{}, 1), make(chan struct{}, 1)
 	s.health.Store(new(health))
+	s.useLocalByDefault()
 	soonMethod.Handle(conf.Router, s.serveSoon)
 	lastMethod.Handle(conf.Router, s.serveLast)
 	changedMethod.Handle(conf.Router, s.serveChanged)

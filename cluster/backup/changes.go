@@ -82,7 +82,7 @@ func (s *Service) actedSince(b table.Backup) bool {
 // notePendingChange looks at the controller, and the partitions that this node leads. Every node does that by itself,
 // so that a backup is known to be overdue even if the controller's leader has no schedule.
 func (s *Service) notePendingChange() {
-	if s.conf.Schedule.To == nil || !s.conf.Meta.Synced() || s.waiting() > 0 {
+	if !s.scheduled() || !s.conf.Meta.Synced() || s.waiting() > 0 {
 		return
 	}
 
@@ -99,7 +99,7 @@ func (s *Service) notePendingChange() {
 // waiting returns for how long a change has been waiting for a scheduled backup, or 0.
 func (s *Service) waiting() time.Duration {
 	last, _ := s.lastScheduled()
-	if change := s.pending.Load(); change != nil && change.after == last.ID {
+	if change := s.pending.Load(); change != nil && change.after == last.ID && s.scheduled() {
 		return time.Since(change.seen)
 	}
 	return 0

@@ -72,16 +72,20 @@ func competes(cluster string, origin table.Origin, other repository.Other, all [
 		return true
 	}
 
+	began := origin.Restored.Std()
+	wroteSince := startOf(other.ID).After(began) || other.Origin.Restored.After(began)
+	return wroteSince && related(cluster, origin, other, all)
+}
+
+// related reports whether another branch is of this cluster, or of a cluster that restores connect with it.
+func related(cluster string, origin table.Origin, other repository.Other, all []repository.Other) bool {
 	origins := map[string]repository.Origin{cluster: {Cluster: origin.Cluster}}
 	for _, o := range all {
 		if o.Origin.Cluster != "" {
 			origins[repository.ClusterOf(o.Branch)] = o.Origin
 		}
 	}
-
-	began := origin.Restored.Std()
-	wroteSince := startOf(other.ID).After(began) || other.Origin.Restored.After(began)
-	return wroteSince && firstAncestor(origins, id) == firstAncestor(origins, cluster)
+	return firstAncestor(origins, repository.ClusterOf(other.Branch)) == firstAncestor(origins, cluster)
 }
 
 // errNewBranch ends a task whose branch the cluster has left. The task is repeated on the new branch.
@@ -114,7 +118,7 @@ func (s *scheduler) confirm(ctx context.Context, found repository.Contents) erro
 	if found.ObjectsGone {
 		restorable = 0
 	}
-	if restorable < s.expected {
+	if restorable < s.expected && !s.local { // local backups give way when the disk fills
 		return s.reportMismatch(ctx, table.DestinationBehind, &table.RecordBackupMismatch{Found: restorable})
 	}
 	return nil
@@ -177,15 +181,29 @@ func (s *scheduler) reportMismatch(
 	return s.record(ctx, cmd)
 }
 
-// Accept ends the warnings about a destination that is behind, ahead or forked. It deletes nothing. It returns the
-// ledger as it was before.
-func (s *Service) Accept(ctx context.Context, act audit.Act) (table.BackupLedger, error) {
+// Accepted is what an admin has accepted.
+type Accepted struct {
+	table.BackupLedger          // as it was before
+	Former             []string // the former destinations that were dismissed
+}
+
+// Accept ends the warnings about a destination that is behind, ahead or forked. If there is no such warning, it
+// dismisses the former destinations, so that neither decision implies the other. It deletes nothing.
+func (s *Service) Accept(ctx context.Context, act audit.Act) (Accepted, error) {
 	history, err := s.History(ctx)
-	if err == nil {
-		act = act.Describe("backup.accept", "cluster", "")
-		_, err = s.conf.Meta.Propose(ctx, &controller.Audited{Act: act, Command: &table.AcceptBackupDestination{}})
+	accepted := Accepted{BackupLedger: history.Ledger}
+	if err != nil {
+		return accepted, err
 	}
-	return history.Ledger, err
+
+	var cmd controller.Command = &table.AcceptBackupDestination{}
+	if former := s.formerURLs(nil); len(former) > 0 && len(history.Ledger.Mismatches) == 0 {
+		accepted.Former = former
+		cmd = &table.ForgetBackupDestinations{URLs: former}
+	}
+	act = act.Describe("backup.accept", "cluster", "")
+	_, err = s.conf.Meta.Propose(ctx, &controller.Audited{Act: act, Command: cmd})
+	return accepted, err
 }
 
 // dismissed returns the other histories that an admin has seen and accepted, for a manifest.
@@ -203,7 +221,7 @@ func dismissed(ledger table.BackupLedger) map[string]uint64 {
 func (s *Service) noteSharedDirectory(ctx context.Context) {
 	to, self := s.conf.Schedule.To, s.conf.Router.Self()
 	last, _ := s.lastScheduled()
-	isNew := last.Sequence != 0 && last.Destination == to.URL() && last.ID != s.lookedFor
+	isNew := !s.local && last.Sequence != 0 && last.Destination == to.URL() && last.ID != s.lookedFor
 	if !isNew || s.conf.Meta.State().Backups().Ledger.Destination(to.URL(), last.Node).UsedBy(self) {
 		return
 	}

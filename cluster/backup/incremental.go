@@ -4,9 +4,11 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"os"
 
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/table"
+	"cairn/store"
 	"cairn/store/backup/repository"
 )
 
@@ -14,6 +16,11 @@ import (
 func (s *scheduler) openRepository(ctx context.Context) error {
 	if err := s.confirmTerm(ctx); err != nil {
 		return err
+	}
+	if s.local { // it is created only when it is needed, and again if it was deleted
+		if err := os.MkdirAll(s.conf.Schedule.To.URL(), 0o700); err != nil {
+			return err
+		}
 	}
 	st := s.conf.Meta.State()
 	ledger := st.Backups().Ledger
@@ -28,12 +35,17 @@ func (s *scheduler) openRepository(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	var nodeKeys store.Keys
+	if s.local {
+		nodeKeys = s.conf.Dir.Keys()
+	}
 	repo, err := repository.New(repository.Config{
 		Store:      s.conf.Schedule.To,
 		Branch:     st.BackupBranch(),
 		Fork:       repository.Fork{Parent: ledger.Branch.Parent, Rival: ledger.Branch.Rival},
 		Secret:     secrets.HashKey[:],
 		Recipients: s.conf.Schedule.Recipients,
+		NodeKeys:   nodeKeys,
 		Term:       s.term,
 		Writer:     rand.Text(),
 		Confirm:    s.confirm,
@@ -74,6 +86,9 @@ func (s *scheduler) takeIncremental(ctx context.Context, id string) error {
 	if err := s.openRepository(ctx); err != nil {
 		return err
 	}
+	if err := s.checkEncryption(ctx); err != nil {
+		return err
+	}
 	w, err := s.repo.Begin(ctx)
 	if err != nil {
 		return err
@@ -95,6 +110,7 @@ func (s *scheduler) takeIncremental(ctx context.Context, id string) error {
 		Manifest:  j.manifest,
 		LostFiles: j.entry.Lost,
 		Dismissed: dismissed(history.Ledger),
+		Empty:     s.conf.Meta.State().HuntCount() == 0 && history.Origin.Cluster == "",
 	}
 	if o := history.Origin; o.Cluster != "" {
 		description.Origin = repository.Origin{Cluster: o.Cluster, Backup: o.Backup, Restored: o.Restored.Std()}
@@ -113,6 +129,7 @@ func (s *scheduler) takeIncremental(ctx context.Context, id string) error {
 	entry.Destination = s.conf.Schedule.To.URL()
 	entry.Branch = result.Name.Branch
 	entry.Sequence = result.Name.Sequence
+	entry.Encrypted = result.Name.Encrypted
 	entry.Hash = result.Hash
 	entry.Size = result.Sent
 	s.conf.Log.Debug("backup written", "backup", id, "bytes", entry.Size, "files", entry.Files)

@@ -114,6 +114,7 @@ type Listing struct {
 	// destination.
 	Lineages []Lineage
 	// Dismissed are the histories against which an admin has decided, by accepting or by restoring another history.
+	// So is the history of a cluster that has never had a hunt, if the destination has other backups.
 	Dismissed []Lineage
 	// HasTooOld means that there are also backups of Cairn 1.x, which are in no lineage. An operator who has moved
 	// from 1.x may have kept the destination, and the old backups must not get in the way of a restore.
@@ -183,6 +184,14 @@ func List(ctx context.Context, d Destination, now time.Time) (Listing, error) {
 		}
 	}
 
+	// If a cluster was restored from an empty cluster, the two belong together.
+	hidesOthers := func(h repository.History) bool {
+		cluster := repository.ClusterOf(h.Branch)
+		continues := func(other repository.History) bool { return other.Origin.Cluster == cluster }
+		inUse := func(other repository.History) bool { return !other.Empty && !other.TooOld && !h.Dismisses(other) }
+		return h.Empty && slices.ContainsFunc(histories, inUse) && !slices.ContainsFunc(histories, continues)
+	}
+
 	var listing Listing
 	candidates := map[string][]Lineage{} // by cluster
 	origins := map[string]repository.Origin{}
@@ -199,7 +208,7 @@ func List(ctx context.Context, d Destination, now time.Time) (Listing, error) {
 		switch {
 		case h.TooOld:
 			listing.HasTooOld = true
-		case slices.ContainsFunc(histories, preferred):
+		case slices.ContainsFunc(histories, preferred), hidesOthers(h):
 			listing.Dismissed = append(listing.Dismissed, backups)
 		default:
 			candidates[cluster] = append(candidates[cluster], backups)

@@ -37,7 +37,7 @@ func (s *Service) serveSoon(_ context.Context, _ fsm.NodeID, _ uint32, none stru
 
 // NoteAct asks for a backup if an act that this node has proposed is a removal. It does not block.
 func (s *Service) NoteAct(act *audit.Act) {
-	if act == nil || act.Removal() == audit.NoRemoval || s.conf.Schedule.To == nil {
+	if act == nil || act.Removal() == audit.NoRemoval || !s.scheduled() {
 		return
 	}
 	pending := s.otherRemovals

@@ -55,8 +55,12 @@ type Schedule struct {
 	Recipients []string
 	// Declined means that To is nil on purpose, which needs no warning.
 	Declined bool
-	// BesideData means that To is exactly as private as the data directory, so a lack of Recipients needs no warning.
-	BesideData bool
+	// Unencrypted means that there are no Recipients on purpose, which needs no warning.
+	Unencrypted bool
+	// Local, if it is set, is the result of LocalDirectory. It takes the place of a nil To, unless that is Declined.
+	Local Directory
+	// OpenBucket, if it is set, returns a former destination that may be in the same store as To.
+	OpenBucket func(url string) (Destination, error)
 }
 
 func (s Schedule) period() time.Duration { return cmp.Or(s.Every, defaultPeriod) }
@@ -82,7 +86,7 @@ func (s *Service) Run(ctx context.Context) {
 		}
 
 		term := meta.Raft().Term()
-		if !meta.Raft().LeadsIn(term) || !meta.Synced() || !meta.State().Bootstrapped() {
+		if !meta.Raft().LeadsIn(term) || !meta.Synced() || !meta.State().Bootstrapped() || !s.scheduled() {
 			if stopping != nil {
 				stopping <- meta.NotLeader()
 			}
@@ -105,7 +109,7 @@ func (s *Service) Run(ctx context.Context) {
 // that, since it cannot know whether the others are stopping too. It returns an error if that fails or ctx ends.
 // The lack of a quorum is no error, because the last nodes of a cluster always stop without one.
 func (s *Service) TakeLast(ctx context.Context) error {
-	if s.conf.Schedule.To == nil {
+	if !s.scheduled() || s.yielding() {
 		return nil
 	}
 
@@ -139,6 +143,8 @@ func (s *Service) TakeLast(ctx context.Context) error {
 	}
 
 	switch {
+	case err != nil && s.local: // no operator has asked for it, or relies on it to give up the disk
+		s.conf.Log.Warn("the last local backup failed", "err", err)
 	case err != nil:
 		// The cause is not wrapped, because its kind would choose an exit code that invites a retry.
 		return fmt.Errorf(
@@ -155,7 +161,7 @@ func (s *Service) TakeLast(ctx context.Context) error {
 var lastMethod = rpc.Method[struct{}, struct{}]{ID: rpc.IDLastBackup}
 
 func (s *Service) serveLast(ctx context.Context, _ fsm.NodeID, _ uint32, none struct{}) (struct{}, error) {
-	if s.conf.Schedule.To == nil {
+	if !s.scheduled() {
 		return none, fsm.Errorf(fsm.Conflict, "the controller's leader has no --backup-to")
 	}
 
@@ -188,6 +194,7 @@ type scheduler struct {
 
 	taking, pruning, verifying task
 	soon                       task // limits the backups for soonMethod
+	freeing                    task // limits the attempts of makeRoom
 
 	compared bool   // the destination has been compared with the ledger in this term
 	expected uint64 // the sequence number of the backup that the next comparison must find
@@ -222,6 +229,12 @@ func (t *task) ready() bool              { return !time.Now().Before(t.notBefore
 func (t *task) postpone(d time.Duration) { t.notBefore = time.Now().Add(d) }
 
 func (s *scheduler) step(ctx context.Context) {
+	if s.yielding() {
+		s.makeRoom(ctx)
+		s.health.Store(new(health))
+		return
+	}
+
 	if urgent := s.taking.failure == nil && s.conf.Meta.State().Backups().Ledger.Due; urgent || s.taking.ready() {
 		id := s.newID()
 		s.finish(ctx, &s.taking, id, s.checkAndBackUp(ctx, id))
@@ -354,7 +367,7 @@ func (s *Service) Stats() Stats {
 		Failing:    h.failure != "",
 		Damaged:    h.damaged,
 	}
-	if s.conf.Schedule.To != nil {
+	if s.scheduled() {
 		stats.Every = s.interval()
 	}
 	if n := len(history.Entries); n > 0 {

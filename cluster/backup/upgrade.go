@@ -15,12 +15,15 @@ import (
 // upgradeRetention is how long a backup stays in the data directory. Erasure does not reach it.
 const upgradeRetention = 7 * 24 * time.Hour
 
-// SaveForUpgrade saves a backup and returns its location. With a schedule, that decides on the
+// SaveForUpgrade saves a backup and returns its location. With Schedule.To, that decides on the
 // destination, the encryption and the retention. Otherwise the backup goes into the data directory,
 // unless that is encrypted or nearly full.
 func (s *Service) SaveForUpgrade(ctx context.Context) (location string, err error) {
 	schedule := s.conf.Schedule
-	if schedule.To == nil {
+	if err := s.checkEncryption(ctx); err != nil {
+		return "", err
+	}
+	if schedule.To == nil || s.local { // the previous version cannot decrypt what the node's key has encrypted
 		if s.conf.Dir.Encrypted() {
 			return "", errors.New("it would reveal the keys of the encrypted data directory: set --backup-to")
 		}

@@ -34,6 +34,8 @@ const (
 var (
 	warnAbsent = condition.BackupAbsent.Warn(
 		"No backups are scheduled, and none was downloaded in the last 7 days.")
+	warnYielding = condition.BackupAbsent.Warn(
+		"The disk is nearly full, so the local backups have stopped, and give their space to play.")
 	warnUnencrypted = condition.BackupUnencrypted.Warn(
 		"Scheduled backups are not encrypted, and hold the answers and the players' data.")
 	warnSlow = condition.StoreSlow.Warn("The store for backups is slow: the latest backup took too long for the " +
@@ -84,7 +86,7 @@ func (s Schedule) Settings() string {
 func (s *Service) Warnings() (warnings []condition.Warning) {
 	schedule := s.conf.Schedule
 	st := s.conf.Meta.State()
-	scheduled := schedule.To != nil
+	scheduled := s.scheduled()
 	last, found := st.Backups().Last(func(b *table.Backup) bool { return (b.Destination != "") == scheduled })
 	age := s.conf.Clock.Now().Sub(last.Finished.Std())
 	tolerance := cmp.Or(schedule.Every, max(s.interval(), defaultTolerance))
@@ -101,12 +103,23 @@ func (s *Service) Warnings() (warnings []condition.Warning) {
 		}
 	}
 
+	download, downloaded := st.Backups().Last(func(b *table.Backup) bool { return b.Destination == "" })
+	downloaded = downloaded && s.conf.Clock.Now().Sub(download.Finished.Std()) <= manualInterval
+	needsCopy := !schedule.Declined && st.HuntCount() > 0 && !downloaded
 	switch {
 	case !synced:
-	case !scheduled && !schedule.Declined && st.HuntCount() > 0 && (!found || age > manualInterval):
+	case !scheduled && needsCopy:
 		warnings = append(warnings, warnAbsent)
+	case scheduled && s.yielding():
+		warnings = append(warnings, warnYielding)
 	case s.waiting() > 2*tolerance:
 		warnings = append(warnings, warnOverdue)
+	case s.local && needsCopy:
+		warnings = append(warnings, condition.BackupLocal.Warn(
+			"The backups in %s share this server's disk, and would be lost with it.", schedule.To.URL()))
+	}
+	if leads {
+		warnings = append(warnings, s.formerWarnings()...)
 	}
 
 	took := last.Finished.Std().Sub(last.Started.Std())
@@ -125,7 +138,7 @@ func (s *Service) Warnings() (warnings []condition.Warning) {
 		cause := strings.TrimSuffix(health.failure, ".")
 		warnings = append(warnings, condition.BackupFailed.Warn("The latest backup failed: %s.", cause))
 	}
-	if scheduled && len(schedule.Recipients) == 0 && !schedule.BesideData {
+	if !s.local && schedule.lacksRecipient() {
 		warnings = append(warnings, warnUnencrypted)
 	}
 	if s.missed.Load() && !st.Backups().Ledger.Destination(last.Destination, last.Node).UsedBy(s.conf.Router.Self()) {
@@ -136,6 +149,10 @@ func (s *Service) Warnings() (warnings []condition.Warning) {
 		backedUp := found && last.Branch == st.BackupBranch() && last.Lost == 0 && health.damaged == 0
 		dispensable := backedUp && st.HuntCount() > 0 && len(st.Backups().Ledger.Mismatches) == 0
 		warnings = append(warnings, foreignWarning(branches, dispensable))
+	} else if unrelated, ok := s.unrelatedBranch(health.others); ok {
+		warnings = append(warnings, condition.BackupForeign.Warn("The destination has backups of another cluster, "+
+			"with the ID %s, so a restore cannot choose by itself. One of the two may have started without its disk. "+
+			"Delete nothing yet.", unrelated))
 	}
 	origin := st.Backups().Origin
 	if s.conf.Clock.Now().Sub(origin.Restored.Std()).Abs() < restoredFor && leads {
@@ -156,6 +173,17 @@ func (s *Service) foreignBranches(others []repository.Other) (branches []string)
 	}
 	slices.Sort(branches)
 	return branches[:min(len(branches), maxForeignShown)]
+}
+
+// unrelatedBranch returns a branch that has the hunts of another cluster, which no restore connects with this cluster.
+func (s *Service) unrelatedBranch(others []repository.Other) (branch string, found bool) {
+	st := s.conf.Meta.State()
+	for _, other := range others {
+		if other.MayHaveHunts && !related(st.Cluster(), st.Backups().Origin, other, others) {
+			branch = max(branch, other.Branch) // the others are in no order
+		}
+	}
+	return branch, branch != ""
 }
 
 // foreignWarning never mentions --media. A cluster's first branch has the cluster's id, which is also the prefix of its
@@ -189,7 +217,7 @@ func (s *Service) LogWarnings(ctx context.Context) {
 		current := s.Warnings()
 		for _, w := range current {
 			level := slog.LevelWarn
-			if w == warnAbsent && s.conf.Clock.Alone() { // usual for a trial
+			if w.Code == condition.BackupLocal.Code { // usual for a trial
 				level = slog.LevelInfo
 			}
 			if !slices.Contains(previous, w) {

@@ -114,6 +114,10 @@ var (
 var (
 	BackupAbsent = declare("backup_absent", SeverityWarning, "CairnBackupAbsent", "Backups are not scheduled",
 		`Set --backup-to on every node, or take one in the console or with "cairn backup create".`)
+	BackupLocal = declare("backup_local", SeverityWarning, "CairnBackupLocal", "Backups share the server’s disk",
+		`Set --backup-to, or take a backup in the console or with "cairn backup create", and keep it elsewhere.`)
+	BackupFormer = declare("backup_former", SeverityWarning, "CairnBackupFormer", "A former destination has backups",
+		`Delete them once you no longer need them, or run "cairn backup accept" to keep them.`)
 	BackupUnencrypted = declare("backup_unencrypted", SeverityWarning, "CairnBackupUnencrypted",
 		"Backups are not encrypted", "Set --backup-recipient.")
 	BackupSettingsDiffer = declare("backup_settings_differ", SeverityWarning, "CairnSettingsDiffer",

@@ -191,7 +191,8 @@ type outcome struct {
 func restoreWith(t *testing.T, content []byte, undoDeletions bool, later ...LaterBackup) (o outcome) {
 	t.Helper()
 	to := target(filepath.Join(t.TempDir(), "new"))
-	to.KeepWebhooks, to.UndoDeletions, to.RepeatOnTeams = true, undoDeletions, archive.RepeatOnTeams
+	to.KeepWebhooks, to.RepeatOnTeams = true, archive.RepeatOnTeams
+	to.UndoDeletions = func([]Removal) (bool, error) { return undoDeletions, nil }
 	to.Later = func(backup.Manifest) ([]LaterBackup, error) { return later, nil }
 	var err error
 	o.path = to.Path

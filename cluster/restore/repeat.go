@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -41,10 +42,16 @@ func (c *contents) repeatRemovals(ctx context.Context, t Target, files *blob.Sto
 	}
 	p := &repeater{c, t, files, fsm.TimeOf(t.Now), report, c.secrets.TeamKey, map[audit.Key]bool{}}
 
+	removals := c.removalsAmong(c.laterActs(later, report))
+	undo, err := t.undoes(removals)
+	if err != nil {
+		return nil, err
+	}
+
 	var acts []audit.Record
 	byHunt := map[fsm.HuntID][]audit.Record{}
-	for _, r := range c.removalsAmong(c.laterActs(later, report)) {
-		if t.UndoDeletions && r.Removal() == audit.Deletion {
+	for _, r := range removals {
+		if undo && r.Removal() == audit.Deletion {
 			report.Declined = append(report.Declined, removalOf(r.Act))
 			continue
 		}
@@ -78,6 +85,28 @@ func (c *contents) repeatRemovals(ctx context.Context, t Target, files *blob.Sto
 	clear(c.needed)
 	clear(c.documents)
 	return report, c.check()
+}
+
+// errUndecided wraps an error of Target.UndoDeletions.
+var errUndecided = errors.New("nothing was restored")
+
+// undoes reports whether the deletions among some removals are to be undone.
+func (t Target) undoes(removals []audit.Record) (bool, error) {
+	var deletions []Removal
+	for _, r := range removals {
+		if r.Removal() == audit.Deletion {
+			deletions = append(deletions, removalOf(r.Act))
+		}
+	}
+	if len(deletions) == 0 || t.UndoDeletions == nil {
+		return false, nil
+	}
+
+	undo, err := t.UndoDeletions(deletions)
+	if err != nil {
+		return false, fmt.Errorf("%w: %w", errUndecided, err)
+	}
+	return undo, nil
 }
 
 // commandFor returns the controller's command for a removal, or nil if the controller has no part in it.

@@ -58,8 +58,9 @@ type Target struct {
 
 	// Later, if it is not nil, finds the backups whose erasures, revocations and deletions are repeated.
 	Later FindLater
-	// UndoDeletions declines the repetition of the acts of kind audit.Deletion.
-	UndoDeletions bool
+	// UndoDeletions is called if acts of kind audit.Deletion have followed the backup, and says whether to undo or to
+	// repeat them. If it is nil, they are repeated. After an error, nothing is restored.
+	UndoDeletions func([]Removal) (bool, error)
 	// RepeatOnTeams returns the application's commands for removals in one hunt, each with its Act. Later needs it.
 	RepeatOnTeams func(b *engine.HuntBackup, acts []audit.Record, now fsm.Time) ([]partition.Timed, error)
 }
@@ -110,10 +111,10 @@ func Restore(ctx context.Context, s Source, t Target) (*Result, error) {
 	return nil, err // an earlier restore was interrupted, so the directory stays marked
 }
 
-// isRejection reports whether an error is about the backup itself, so that repeating the restore cannot help.
+// isRejection reports whether an error is about the backup itself, so that the same restore would fail again.
 func isRejection(err error) bool {
 	return errors.Is(err, backup.ErrCorrupt) || errors.Is(err, backup.ErrEncrypted) ||
-		errors.Is(err, store.ErrIncompatible) || errors.Is(err, errUnrestorable)
+		errors.Is(err, store.ErrIncompatible) || errors.Is(err, errUnrestorable) || errors.Is(err, errUndecided)
 }
 
 func restoreInto(ctx context.Context, s Source, dir *store.Dir, t Target) (*Result, error) {

@@ -10,3 +10,7 @@ public-url: https://hunt.example.org
 proxy: 10.0.0.10
 # Longer than the proxy needs to notice that /readyz fails.
 shutdown-delay: 5s
+
+# Backups. The nodes have a key file, so they need the public key that age-keygen prints.
+# backup-to: s3://BUCKET/cairn
+# backup-recipient: age1...

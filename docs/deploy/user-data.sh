@@ -93,7 +93,7 @@ cairn_backup() {
 
 restore_from() {
 	status=0
-	cairn_backup restore "$1" --identity "$unpacked/identity" --keep-webhooks \
+	cairn_backup restore "$1" --identity "$unpacked/identity" --keep-webhooks --undo-deletions=false \
 		--data /var/lib/cairn --key-file /etc/cairn/secrets/key 2>"$unpacked/errors" || status=$?
 	cat "$unpacked/errors" >&2
 	return "$status"

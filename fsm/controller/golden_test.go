@@ -77,6 +77,7 @@ func goldenCommands() []Command {
 			Next: table.BackupBranch{ID: "C_a", Parent: "parent", Rival: "rival"},
 		},
 		&table.AcceptBackupDestination{},
+		&table.ForgetBackupDestinations{URLs: []string{"/mnt/former"}},
 		&catalog.CreateHunt{
 			Now: now, Hunt: "h", Hash: hash, Salt: [32]byte{7}, State: "open", Creator: "token/a", Spread: true,
 			RunOf: 4, RunKey: "key", HasPrizes: true, Listing: catalog.Listing{Public: true, Title: []byte("title")},

@@ -325,6 +325,8 @@ func (r *random) backupCommand(s *State) Command {
 	switch {
 	case len(ledger.Mismatches) > 0 && r.often(2):
 		return &table.AcceptBackupDestination{}
+	case len(ledger.Destinations) > 0 && r.n(8) == 0:
+		return &table.ForgetBackupDestinations{URLs: []string{directory}}
 	case len(ledger.Destinations) > 0 && r.often(2):
 		return &table.ShareBackupDirectory{Path: directory, Node: r.node(), With: ledger.Destinations[0].Nodes[0]}
 	}

@@ -22,6 +22,8 @@ var gated = map[string][]string{
 	"a combined change of a hunt":      {"catalog.ChangeHunt"},
 	"replacing a decision":             {"game.Decide.Replaces"},
 
+	"dismissing a former destination of backups": {"table.ForgetBackupDestinations"},
+
 	"a hunt's timeline":      {"view.ListEvents", "view.Cursor.Window", "game.storedState.RewrittenAt"},
 	"the event team.changed": {"view.ListMilestones.Results"},
 	"the time of a deletion": {"game.registered.deletedAt"},

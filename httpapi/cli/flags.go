@@ -188,13 +188,13 @@ func backupFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	b := &cfg.Backups
 	f.StringVar(&b.To, "backup-to", "",
 		"take scheduled backups to `DIR` on the controller's leader, or to s3://BUCKET[/PREFIX]; set it on every node; "+
-			`"none" turns off the warning that there are no backups`)
+			`"none" takes no backups (default: a single server keeps them in DATA.local-backups)`)
 	f.DurationVar(&b.Every, "backup-every", 0,
 		"time between scheduled backups while something changes (default: a minute, later thinned out to an hour)")
 	f.IntVar(&b.Keep, "backup-keep", defaultBackupKeep,
 		"keep the scheduled backups of `N` hours, or of N times --backup-every if that is set")
 	f.StringSliceVar(&b.Recipients, "backup-recipient", nil,
-		"encrypt scheduled backups to the age public `KEY[,KEY...]`")
+		"encrypt scheduled backups to the age public `KEY[,KEY...]`, or \"none\"; required with --key-file")
 	command.BackupServerFlags(f, &b.Endpoint, &b.Region)
 }
 

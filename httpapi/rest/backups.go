@@ -26,7 +26,8 @@ var (
 		ID: "acceptBackupDestination", Method: "POST", Path: "/v1/cluster/backups/accept", Access: permission.Admin,
 		Summary: "Accept the destination of backups as it is",
 		Doc: "This ends the warnings `backup_behind`, `backup_ahead` and `backup_forked`, and deletes nothing. A restore " +
-			"then prefers this cluster's backups to those of another history, unless that history continues.",
+			"then prefers this cluster's backups to those of another history, unless that history continues. " +
+			"Without any of those warnings, it ends `backup_former`.",
 	})
 )
 
@@ -35,6 +36,8 @@ type AcceptedDestination struct {
 	Warnings []string `json:"warnings"` // the codes of the warnings that have ended
 	// OtherBranches are the ids in the file names of the other histories that the cluster has seen in the destination.
 	OtherBranches []string `json:"other_branches"`
+	// FormerDestinations are the destinations that the warning `backup_former` no longer names.
+	FormerDestinations []string `json:"former_destinations,omitempty"`
 }
 
 // BackupIDHeader is the response header that has the id of the backup in the body.

@@ -26,12 +26,15 @@ import (
 // maxBackupsKept bounds Backups.Keep.
 const maxBackupsKept = 100_000
 
-// NoBackups is the value of Backups.To that disables both the schedule and the warning about that.
+// NoBackups is the value of Backups.To that disables all backups, and the warning about that.
 const NoBackups = "none"
+
+// noRecipient, as the only element of Backups.Recipients, chooses unencrypted backups.
+const noRecipient = "none"
 
 // Backups configures scheduled backups.
 type Backups struct {
-	// To is a directory, or s3://BUCKET[/PREFIX]. Empty disables the schedule.
+	// To is a directory, or s3://BUCKET[/PREFIX]. Empty selects local backups for a single server.
 	To string
 	// Endpoint and Region are those of an s3.Config.
 	Endpoint, Region string
@@ -44,6 +47,16 @@ type Backups struct {
 }
 
 func (b Backups) scheduled() bool { return b.To != "" && b.To != NoBackups }
+
+func (b Backups) unencrypted() bool { return slices.Equal(b.Recipients, []string{noRecipient}) }
+
+// publicKeys returns Recipients without noRecipient.
+func (b Backups) publicKeys() []string {
+	if b.unencrypted() {
+		return nil
+	}
+	return b.Recipients
+}
 
 func (b Backups) bucket() (_ s3.Config, ok bool) {
 	return s3.Config{URL: b.To, Endpoint: b.Endpoint, Region: b.Region}, strings.Contains(b.To, "://")
@@ -58,15 +71,17 @@ func (c Config) ValidateBackups() error {
 		return errors.New("--backup-endpoint and --backup-region need --backup-to s3://BUCKET")
 	case !b.scheduled() && len(b.Recipients) > 0:
 		return errors.New("--backup-recipient needs --backup-to")
-	case !b.scheduled():
+	case b.To == NoBackups:
 		return nil
 	case b.Every != 0 && b.Every < time.Second:
 		return errors.New("--backup-every must be at least 1s")
 	case b.Keep < 1 || b.Keep > maxBackupsKept:
 		return fmt.Errorf("--backup-keep must be 1 to %d", maxBackupsKept)
+	case !b.scheduled():
+		return nil
 	}
 
-	if _, err := format.ParseRecipients(b.Recipients); err != nil {
+	if _, err := format.ParseRecipients(b.publicKeys()); err != nil {
 		return fmt.Errorf("--backup-recipient: %w", err)
 	}
 	if isBucket {
@@ -160,8 +175,8 @@ func (b Backups) Until(ctx context.Context, at time.Time, warnings io.Writer) (l
 			`"cairn backup inspect" shows what each holds`, b.To, len(lineages), b.newestOfEach(lineages))
 	}
 	if len(listing.Dismissed) > 0 {
-		fmt.Fprintf(warnings, "Warning: %s also has other histories, against which an admin has decided. "+
-			"The newest of each:%s\n", b.To, b.newestOfEach(listing.Dismissed))
+		fmt.Fprintf(warnings, "Warning: %s also has other histories, which have no hunts, or against which an admin "+
+			"has decided. The newest of each:%s\n", b.To, b.newestOfEach(listing.Dismissed))
 	}
 
 	selected := lineages[0]

@@ -47,21 +47,16 @@ func (b Backups) Later(ctx context.Context, open func(string, func(restore.Sourc
 	}
 }
 
-// Restore restores a backup into a data directory. It sets the target's directory and time. As in
-// a node, an I/O error exits the process.
+// Restore restores a backup into a data directory. It sets the target's directory, its time, and all options of
+// its store but the keys. As in a node, an I/O error exits the process.
 func Restore(
-	ctx context.Context, s restore.Source, data DataDir, t restore.Target, stderr io.Writer,
+	ctx context.Context, s restore.Source, dir string, t restore.Target, stderr io.Writer,
 ) (*restore.Result, error) {
-	keys, err := store.ReadKeyFile(data.KeyFile, data.Path)
-	if err != nil {
-		return nil, err
-	}
-
-	t.Path = data.Path
+	t.Path = dir
 	t.Now = time.Now()
 	t.RepeatOnTeams = archive.RepeatOnTeams
 	t.Store = store.Options{
-		Keys:        keys,
+		Keys:        t.Store.Keys,
 		HungAfter:   restoreHungAfter,
 		SnapshotsOf: cluster.SnapshotsOf,
 		OnFatal: func(err error) {

@@ -24,6 +24,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"cairn/cluster"
+	"cairn/cluster/backup"
 	"cairn/cluster/condition"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
@@ -100,6 +101,9 @@ func (p *process) serve(parent context.Context, conf Config) error {
 		return err
 	}
 	defer dir.Close()
+	if p.stores.backups.Local, err = backup.LocalDirectory(conf.Data); err != nil {
+		return err
+	}
 	web, err := openPorts(conf, registry, p.log, fail)
 	if err != nil {
 		return err

@@ -17,7 +17,7 @@ const probeTimeout = 30 * time.Second
 // externalStores are the places outside the data directory to which a node writes.
 type externalStores struct {
 	objects cluster.ObjectStore // nil without --media
-	backups backup.Schedule     // zero without --backup-to
+	backups backup.Schedule     // To is nil without --backup-to
 	all     []cluster.ExternalStore
 }
 
@@ -34,16 +34,29 @@ func openStores(ctx context.Context, conf Config) (externalStores, error) {
 		s.all = append(s.all, cluster.ExternalStore{Use: cluster.StoreMedia, URL: bucket.URL(), Check: bucket.Check})
 	}
 
-	s.backups.Declined = conf.Backups.To == NoBackups
-	if b := conf.Backups; b.scheduled() {
+	b := conf.Backups
+	s.backups = backup.Schedule{
+		Every:       b.Every,
+		Keep:        b.Keep,
+		Recipients:  b.publicKeys(),
+		Declined:    b.To == NoBackups,
+		Unencrypted: b.unencrypted() || conf.Desktop != nil, // its backups are exactly as private as its data
+	}
+	if _, isBucket := b.bucket(); isBucket {
+		s.backups.OpenBucket = func(url string) (backup.Destination, error) {
+			former := b
+			former.To = url
+			return former.destination()
+		}
+	}
+	if b.scheduled() {
 		to, err := b.destination()
 		if err != nil {
 			return s, fmt.Errorf("--backup-to: %w", err)
 		}
-		s.backups = backup.Schedule{To: to, Every: b.Every, Keep: b.Keep, Recipients: b.Recipients}
+		s.backups.To = to
 		s.all = append(s.all, cluster.ExternalStore{Use: cluster.StoreBackups, URL: to.URL(), Check: to.Check})
 	}
-	s.backups.BesideData = conf.Desktop != nil
 
 	if !store.Empty(conf.Data) {
 		return s, nil
@@ -54,6 +67,9 @@ func openStores(ctx context.Context, conf Config) (externalStores, error) {
 		if err := external.Check(ctx); err != nil {
 			return s, fmt.Errorf("the store for %s: %w", external.Use, err)
 		}
+	}
+	if conf.KeyFile != "" {
+		return s, s.backups.CheckEncryption(ctx)
 	}
 	return s, nil
 }

@@ -47,6 +47,7 @@ var (
 		"table.AnnounceBackup":           "it needs a schedule; see TestBackupAccidents",
 		"table.ShareBackupDirectory":     "it needs a schedule; see TestBackupAccidents",
 		"table.RecordBackupMismatch":     "it needs a schedule; see TestBackupAccidents",
+		"table.ForgetBackupDestinations": "it needs a schedule; see TestFormerDestination",
 		"table.AcceptBackupDestination":  "it needs a schedule; see TestBackupAccidents",
 		"table.RecordBackupFailure":      tooRare + "backup_test.go",
 		"partition.SettleAct":            tooRare + "TestErasureMeetsQuarantine",

@@ -108,7 +108,7 @@ func (c *serialClient) deleteAndRestore(id fsm.HuntID) (ref fsm.HuntRef) {
 	source := restore.Source{Archive: bytes.NewReader(whole.Bytes()), Game: game.NewHunt}
 	b, _, err := restore.ReadHunt(c.cluster.t.Context(), source, id)
 	if err == nil {
-		err = archive.WriteExtract(&extract, b)
+		err = archive.WriteExtract(&extract, b, false)
 	}
 	if err != nil {
 		c.fatalf("extract %s: %v", id, err)

@@ -31,7 +31,7 @@ import (
 //
 // A record has no text that a user typed, so some acts cannot be repeated, such as an edit. The restore reports those.
 
-// removalActions are the actions in the audit log of removals that nothing undoes.
+// removalActions are the actions in the audit log of removals that a restore repeats.
 var removalActions = []string{
 	"hunt.erase", "hunt.expire", "hunt.reset", "team.reset", "team.delete", "team.replace_join_code",
 	"team.rotate_token", "team.withdraw_photo", "media.delete",
@@ -156,6 +156,10 @@ func (s *Service) repeatRemovals(ctx context.Context, h *compiled.Hunt, x *extra
 	undone := map[string]int{}
 	decisions := map[game.Command]string{} // their actions, until they have had an effect
 	for _, r := range records {
+		if x.UndoDeletions && r.Removal() == audit.Deletion {
+			undone[r.Action]++
+			continue
+		}
 		if r.Action == "media.delete" {
 			if hash, ok := deletedFile(h, &r); ok {
 				deletedFiles[hash] = true

@@ -47,6 +47,9 @@ type extract struct {
 	Began    fsm.Time       `cbor:"8,keyasint,omitempty"`
 	Removals []audit.Record `cbor:"9,keyasint,omitempty"`
 
+	// UndoDeletions declines the repetition of the later resets and deletions of teams.
+	UndoDeletions bool `cbor:"10,keyasint,omitempty"`
+
 	files map[string]*zip.File `cbor:"-"`
 }
 
@@ -55,8 +58,9 @@ const (
 	maxExtract  = 1 << 30 // bytes of that entry
 )
 
-// WriteExtract writes the input of Restore.
-func WriteExtract(out io.Writer, b *engine.HuntBackup) error {
+// WriteExtract writes the input of Restore. With undoDeletions, the restore does not repeat the resets and the
+// deletions of teams that have followed the backup.
+func WriteExtract(out io.Writer, b *engine.HuntBackup, undoDeletions bool) error {
 	// The receiving cluster may have other encryption keys, so the document and the join codes are decrypted here.
 	doc, err := compiled.OpenDocument(b.Cipher, b.Document)
 	if err != nil {
@@ -88,6 +92,8 @@ func WriteExtract(out io.Writer, b *engine.HuntBackup) error {
 		Cluster:  b.Controller.Cluster(),
 		Began:    b.Began,
 		Removals: backedUpActs(b),
+
+		UndoDeletions: undoDeletions,
 	})
 	if _, err := w.Write(encoded); err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/command"
 	"cairn/fsm/controller/internal/valid"
+	"cairn/fsm/feature"
 )
 
 // MaxLedgerRows limits each list of a BackupLedger. Beyond it, the row that was updated longest ago is dropped.
@@ -262,7 +263,7 @@ func (r *RecordBackupMismatch) apply(t *Tx) Result {
 	case r.Next.ID != "":
 		l.Branch = r.Next
 		l.Writers = nil
-		l.Destinations = nil
+		l.Destinations = t.destinationsAfterFork()
 		l.Due = true
 		t.backups.Verification = BackupVerification{}
 	case r.Mismatch.Kind == DestinationBehind:
@@ -270,6 +271,19 @@ func (r *RecordBackupMismatch) apply(t *Tx) Result {
 	}
 	sameHistory := len(before.Entries) == len(t.backups.Entries) && before.Verification == t.backups.Verification
 	return Result{Changed: !sameHistory || !before.Ledger.equal(*l)}
+}
+
+// destinationsAfterFork returns the rows for a new branch, of which no destination has a backup yet. From level 7 on, the
+// rows stay, because a former destination still has the backups of the old branch.
+func (t *Tx) destinationsAfterFork() (rows []BackupDestination) {
+	if t.Level() < 7 {
+		return nil
+	}
+	for _, row := range t.backups.Ledger.Destinations {
+		row.Last = 0
+		rows = append(rows, row)
+	}
+	return rows
 }
 
 func (l BackupLedger) equal(other BackupLedger) bool {
@@ -323,6 +337,31 @@ func (*AcceptBackupDestination) apply(t *Tx) Result {
 	l.Mismatches = nil
 	l.Dismissed = l.Others
 	l.Due = true
+	return Result{Changed: true}
+}
+
+// ForgetBackupDestinations removes the rows of destinations that the cluster no longer uses.
+type ForgetBackupDestinations struct {
+	URLs []string `cbor:"1,keyasint,omitempty"`
+}
+
+// Kind implements Command.
+func (*ForgetBackupDestinations) Kind() command.Kind { return command.Kind{Number: 65} }
+
+// FeatureLevel returns the level that has added the command.
+func (*ForgetBackupDestinations) FeatureLevel() feature.Level { return 7 }
+
+func (f *ForgetBackupDestinations) apply(t *Tx) Result {
+	var kept []BackupDestination
+	for _, row := range t.backups.Ledger.Destinations {
+		if !slices.Contains(f.URLs, row.URL) {
+			kept = append(kept, row)
+		}
+	}
+	if len(kept) == len(t.backups.Ledger.Destinations) {
+		return Result{}
+	}
+	t.backups.Ledger.Destinations = kept
 	return Result{Changed: true}
 }
 

@@ -31,6 +31,7 @@ var Commands = []command.Command{
 	&RegisterSnapshots{},
 	&RecordBackup{}, &RecordBackupFailure{}, &RecordBackupVerification{},
 	&AnnounceBackup{}, &ShareBackupDirectory{}, &RecordBackupMismatch{}, &AcceptBackupDestination{},
+	&ForgetBackupDestinations{},
 }
 
 // Result is the outcome of a command: either Err, or the other fields.

@@ -41,10 +41,11 @@ func (c *Cluster) ListBackups(ctx context.Context) (*rest.Backups, error) {
 }
 
 // AcceptBackupDestination implements httpapi.Backups.
-func (c *Cluster) AcceptBackupDestination(ctx context.Context, act audit.Act) (table.BackupLedger, error) {
-	ledger := table.BackupLedger{Mismatches: []table.BackupMismatch{{Kind: table.DestinationBehind}}}
+func (c *Cluster) AcceptBackupDestination(ctx context.Context, act audit.Act) (backup.Accepted, error) {
+	var accepted backup.Accepted
+	accepted.Mismatches = []table.BackupMismatch{{Kind: table.DestinationBehind}}
 	if err := c.Begin(ctx, "AcceptBackupDestination"); err != nil {
-		return ledger, err
+		return accepted, err
 	}
-	return ledger, c.Record(ctx, act, "backup.accept")
+	return accepted, c.Record(ctx, act, "backup.accept")
 }

@@ -124,7 +124,7 @@ func (s *backupBench) startNode(ctx context.Context, of build) (*backupNode, err
 	}
 
 	err = errors.Join(os.Mkdir(n.destination, 0o700),
-		os.WriteFile(n.config, fmt.Appendln(nil, "unload-after:", unloadAfter), 0o600))
+		os.WriteFile(n.config, fmt.Appendln(nil, "backup-to: none\nunload-after:", unloadAfter), 0o600))
 	if err == nil {
 		n.testbed, err = s.optionsOf(of).start(ctx, 1, "--config", n.config)
 	}

@@ -226,13 +226,15 @@ func TestRestoreFromHistory(t *testing.T) {
 	c.awaitBackup("hunt", "delete", "spring", "--yes")
 	at := withOneTeam.Started.Std().Add(time.Second).Format(time.RFC3339)
 
+	const repeat = "--undo-deletions=false"
 	for _, step := range []struct {
 		code int
 		want string
 		args []string
 	}{
 		{0, "Restored 0 hunts", []string{"restore", dir, "--data", t.TempDir()}},
-		{0, "Restored 1 hunt, 1 team", []string{"restore", dir, "--data", t.TempDir(), "--at", at}},
+		{0, "Restored 1 hunt, 1 team", []string{"restore", dir, "--data", t.TempDir(), "--at", at, repeat}},
+		{2, "hunt.delete", []string{"restore", dir, "--data", t.TempDir(), "--at", at}},
 		{1, "has no backup from before", []string{"verify", dir, "--at", "24h"}},
 		{2, "--at needs the directory", []string{"verify", withOneTeam.Location, "--at", at}},
 		{0, "Restored hunt spring with 2 teams", []string{"restore-hunt", dir, "spring"}},

@@ -129,7 +129,11 @@ func (b *backupRun) wantRestored(program, from string, want *fixture) {
 	t.Helper()
 	dir := t.TempDir()
 	data := filepath.Join(dir, "n1")
-	out, err := runBinary(t, program, "backup", "restore", from, "--identity", b.identity, "--data", data)
+	args := []string{"backup", "restore", from, "--identity", b.identity, "--data", data}
+	if program == b.newer {
+		args = append(args, "--undo-deletions=false")
+	}
+	out, err := runBinary(t, program, args...)
 	if err != nil {
 		t.Fatalf("restore %s: %v: %s", from, err, out)
 	}

@@ -115,7 +115,14 @@ func TestRestoreRepeatsRemovals(t *testing.T) {
 	s.mustSend("DELETE", yard+"/teams/t3", "")
 	s.Terminate(0) // with a last backup
 
-	c := startRestored(t, 3, []string{earlier, "--identity", key})
+	// Without an answer, the deletion is neither undone nor repeated.
+	undecided := filepath.Join(t.TempDir(), "data")
+	asked := runCommand(t, nil, "backup", "restore", earlier, "--identity", key, "--data", undecided)
+	if _, err := os.Stat(undecided); err == nil || asked.code != 2 || !strings.Contains(asked.stderr, "team/t3") {
+		t.Errorf("without --undo-deletions: %+v", asked)
+	}
+
+	c := startRestored(t, 3, []string{earlier, "--identity", key, "--undo-deletions=false"})
 	s.requireRemoved(c)
 	for _, token := range []string{s.teams["t2"], intermediate} {
 		if status := c.statusOf(0, yard+"/teams/t2", token); status != http.StatusUnauthorized {
@@ -138,7 +145,8 @@ func TestRestoreRepeatsRemovals(t *testing.T) {
 
 	// A download needs to be told the destination, and its key.
 	restoreDownload := func(flags ...string) commandResult {
-		args := []string{"backup", "restore", download, "--later", s.backups, "--data", t.TempDir()}
+		args := []string{"backup", "restore", download, "--later", s.backups, "--undo-deletions=false"}
+		args = append(args, "--data", t.TempDir())
 		return runCommand(t, nil, append(args, flags...)...)
 	}
 	if r := restoreDownload(); r.code != 0 || !strings.Contains(r.stderr, "cannot read the later backup") {

@@ -29,7 +29,7 @@ const restores = "/v1/cluster/restores"
 // extract returns what "cairn backup restore-hunt" would send for a backup that is taken now.
 func (s *server) extract(t testing.TB, id fsm.HuntID) string {
 	var out strings.Builder
-	if err := archive.WriteExtract(&out, s.cluster.HuntBackup(id)); err != nil {
+	if err := archive.WriteExtract(&out, s.cluster.HuntBackup(id), false); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()

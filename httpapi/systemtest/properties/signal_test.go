@@ -222,7 +222,7 @@ func TestRestore(t *testing.T) {
 			for i, st := range steps {
 				if i == taken {
 					p.note("%s backup", p.clock())
-					if err := archive.WriteExtract(&backup, p.cluster.HuntBackup("walk")); err != nil {
+					if err := archive.WriteExtract(&backup, p.cluster.HuntBackup("walk"), false); err != nil {
 						tr.Fatal(err)
 					}
 				}

@@ -155,7 +155,7 @@ func (r *scriptRun) derive(st step) {
 		hunt, _, err := restore.ReadHunt(r.t.Context(), source, fsm.HuntID(r.values["hunt"]))
 		r.check(err)
 		var extract strings.Builder
-		r.check(archive.WriteExtract(&extract, hunt))
+		r.check(archive.WriteExtract(&extract, hunt, false))
 		r.values["extract"] = extract.String()
 		r.values["stored_document"] = string(hunt.Document)
 	}

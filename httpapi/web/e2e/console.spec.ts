@@ -197,7 +197,8 @@ test('an admin’s pages show a real node, have enough contrast, and fit on a ph
     await button(page, 'Download a backup').click();
     const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()]);
 
-    const [entry] = (await cluster.api<Schemas['Backups']>('GET', '/cluster/backups')).backups;
+    const { backups } = await cluster.api<Schemas['Backups']>('GET', '/cluster/backups');
+    const entry = backups.find(({ location }) => !location);
     expect(download.suggestedFilename()).toBe(`cairn-${entry!.id}.backup`);
     expect(hash('sha256', readFileSync(await download.path()))).toBe(entry!.sha256);
     await inspect(desk, 'backups');

@@ -37,6 +37,8 @@ type Listed struct {
 type Other struct {
 	Name   // of its newest backup; without a backup, only Branch is set
 	Origin Origin
+	// MayHaveHunts means that this version can read the branch, and that it is not Description.Empty.
+	MayHaveHunts bool
 
 	fork      Fork
 	dismissed uint64 // its Description.Dismissed for the repository's branch
@@ -155,6 +157,7 @@ func (r *Repository) describeOthers(ctx context.Context, branches map[string]bra
 		switch {
 		case err == nil:
 			other.Origin = m.Origin
+			other.MayHaveHunts = m.ID != "" && !m.Empty
 			other.dismissed = m.Dismissed[r.conf.Branch]
 		case errors.Is(err, store.ErrIncompatible), errors.Is(err, fs.ErrPermission):
 			// The backups of another version or another user must not stop this cluster's backups.

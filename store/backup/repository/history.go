@@ -111,6 +111,7 @@ type History struct {
 	Backups []Name // the oldest first
 	Origin  Origin
 	TooOld  bool // the cluster ran Cairn 1.x, and Backups is empty
+	Empty   bool // no backup has a hunt; see Description.Empty
 
 	dismissed map[string]uint64
 }
@@ -218,6 +219,7 @@ func (l listing) historyUntil(ctx context.Context, end Name, maxForks int) (Hist
 		Sequence:  end.Sequence,
 		Backups:   append(earlier.Backups, slices.DeleteFunc(names, newest.supersedes)...),
 		Origin:    cmp.Or(newest.Origin, earlier.Origin),
+		Empty:     newest.Empty && newest.name == end,
 		dismissed: newest.Dismissed,
 	}, nil
 }

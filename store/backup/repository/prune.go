@@ -112,6 +112,47 @@ func (r *Repository) Prune(ctx context.Context, policy Policy) (needed map[Objec
 	return needed, r.deleteObjects(ctx, present)
 }
 
+// Discard deletes all backups of the branch, also the newest, unless another history shares one of them. It is only for
+// a store to which no other node writes.
+func (r *Repository) Discard(ctx context.Context) error {
+	if err := r.refresh(ctx); err != nil || slices.ContainsFunc(r.names, r.inOtherHistory) {
+		return err
+	}
+	r.reusable = nil
+	return DeleteBranch(ctx, r.conf.Store, r.conf.Branch)
+}
+
+// DeleteBranch deletes the manifests of a branch, and then its objects.
+func DeleteBranch(ctx context.Context, s Store, branch string) error {
+	for _, prefix := range branchPrefixes(branch) {
+		for name, err := range s.List(ctx, prefix) {
+			if err == nil && name != forkName(branch) {
+				err = s.Delete(ctx, name)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// HasBranch reports whether a store has a manifest or an object of a branch.
+func HasBranch(ctx context.Context, s Store, branch string) (bool, error) {
+	for _, prefix := range branchPrefixes(branch) {
+		for name, err := range s.List(ctx, prefix) {
+			if err != nil || name != forkName(branch) {
+				return err == nil, err
+			}
+		}
+	}
+	return false, nil
+}
+
+func branchPrefixes(branch string) []string {
+	return []string{namePrefix + branch + "-", objectPrefix(branch)}
+}
+
 func (r *Repository) deleteManifests(ctx context.Context, names []Name) error {
 	for _, name := range names {
 		if err := r.conf.Store.Delete(ctx, name.String()); err != nil {

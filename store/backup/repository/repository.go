@@ -9,10 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"cairn/store"
 	"cairn/store/backup"
 )
 
-// Config configures a Repository. All fields but Fork and Recipients are required.
+// Config configures a Repository. All fields but Fork, Recipients and NodeKeys are required.
 type Config struct {
 	Store  Store
 	Branch string
@@ -22,6 +23,8 @@ type Config struct {
 	// Recipients are age public keys. Without any, nothing is encrypted. Other keys give other names, so that all
 	// content is stored again.
 	Recipients []string
+	// NodeKeys, if there are any, take the place of Recipients; see backup.NodeKey.
+	NodeKeys store.Keys
 
 	// Term is the Raft term of the leader that uses the Repository. The cluster has one Repository for each term and
 	// branch.
@@ -92,6 +95,10 @@ func New(conf Config) (*Repository, error) {
 		return nil, err
 	}
 	purpose := "cairn backup object names " + strings.Join(slices.Sorted(slices.Values(conf.Recipients)), " ")
+	if len(conf.NodeKeys) > 0 {
+		recipients = []backup.Recipient{backup.NodeKey(conf.NodeKeys)}
+		purpose += conf.NodeKeys.ID()
+	}
 	nameKey, err := hkdf.Key(sha256.New, conf.Secret, []byte(conf.Branch), purpose, sha256.Size)
 
 	return &Repository{

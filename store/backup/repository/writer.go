@@ -357,6 +357,8 @@ func (w *Writer) Commit(d Description, needed func(hash [sha256.Size]byte) bool)
 	}
 	m.follow(r.newest)
 	m.Earlier = r.existingManifests()
+	isFirst := len(r.names) == 0 && r.conf.Fork == Fork{}
+	m.Empty = d.Empty && (isFirst || r.newest.Empty)
 	payload, err := json.Marshal(m)
 	if err != nil {
 		return Result{}, err

@@ -39,6 +39,18 @@ func (a *App) Ask(question string) bool {
 	return answer == "y" || answer == "yes"
 }
 
+// Choose asks for one of some words in lower case, or its first letter, and returns that word. There is no default: the
+// result is empty after any other answer, and without a terminal.
+func (a *App) Choose(question string, words ...string) string {
+	answer := a.prompt(question + " [" + strings.Join(words, "/") + "]")
+	for _, word := range words {
+		if answer == word || answer == word[:1] {
+			return word
+		}
+	}
+	return ""
+}
+
 // prompt prints a question on stderr, and returns the answer in lower case. Without a terminal, that is empty.
 func (a *App) prompt(question string) string {
 	if !a.Interactive {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"cairn/cluster/backup"
 	"cairn/fsm"
 	"cairn/httpapi/server"
 )
@@ -53,7 +54,7 @@ func ExitCode(err error) int {
 	if err == nil {
 		return ExitOK
 	}
-	if _, ok := errors.AsType[*usageError](err); ok {
+	if _, ok := errors.AsType[*usageError](err); ok || errors.Is(err, backup.ErrNeedsRecipient) {
 		return ExitUsage
 	}
 	return cmp.Or(server.ExitCode(err), ExitByKind(fsm.KindOf(err)))

@@ -171,7 +171,7 @@ func (s *session) restore(ctx context.Context, c *candidate) error {
 		open := func(path string, use func(restore.Source) error) error { return readBackup(ctx, path, use) }
 		later := server.Backups{To: filepath.Dir(c.path)}.Later(ctx, open)
 		target := restore.Target{KeepWebhooks: true, Later: later}
-		result, err = server.Restore(ctx, source, server.DataDir{Path: temporary}, target, s.out)
+		result, err = server.Restore(ctx, source, temporary, target, s.out)
 		return err
 	}); err != nil {
 		return err

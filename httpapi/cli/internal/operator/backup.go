@@ -264,17 +264,26 @@ func listDestination(ctx context.Context, a *command.App, stored server.Backups)
 func backupAccept(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.AcceptBackupDestination, &cobra.Command{
 		Use:   "accept",
-		Short: "End the warning about a destination that is behind, ahead or forked",
+		Short: "End the warning about a destination that is behind, ahead, forked or no longer used",
 		Long: `Declare that this cluster has the right data, and that --backup-to leads to the right
 storage. Do this once you know the cause of the warning that "cairn status" shows.
 
 Nothing is deleted. If the destination has another history of this cluster, a restore then
-prefers this cluster's backups. The warning returns if the other history continues.`,
+prefers this cluster's backups. The warning returns if the other history continues.
+
+If there is no such warning, the command dismisses the former destinations that the status
+names. Their backups stay, with any data that was erased since.`,
 		Example: "  cairn backup accept",
 	})
 	return c.Print(func(p *term.Page, out *rest.AcceptedDestination) {
 		if len(out.Warnings) == 0 {
 			p.Printf("There was no warning to accept.\n")
+			return
+		}
+		for _, url := range out.FormerDestinations {
+			p.Printf("Dismissed %s. Any backups there stay, with the data that was erased since.\n", term.Printable(url))
+		}
+		if len(out.FormerDestinations) > 0 {
 			return
 		}
 		p.Printf("Accepted the destination. A backup follows now.\n")

@@ -21,6 +21,7 @@ import (
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/server"
+	"cairn/store"
 	"cairn/store/backup"
 	"cairn/store/backup/repository"
 )
@@ -40,6 +41,9 @@ type backupInput struct {
 	cmd        *cobra.Command
 	from       server.Backups
 	identities []string
+	keyFile    string
+	keys       backup.NodeIdentity // reads keyFile at most once, because it may be a pipe
+	data       string              // the directory of a restore, which must not contain keyFile
 	at         string
 
 	line  func() *term.StatusLine
@@ -54,6 +58,8 @@ func newBackupInput(a *command.App, cmd *cobra.Command) *backupInput {
 	command.BackupServerFlags(cmd.Flags(), &in.from.Endpoint, &in.from.Region)
 	cmd.Flags().StringArrayVar(&in.identities, "identity", nil,
 		"decrypt with the age private key in `FILE`; may be repeated")
+	command.KeyFileFlag(cmd.Flags(), &in.keyFile)
+	in.keys = sync.OnceValues(func() (store.Keys, error) { return store.ReadKeyFile(in.keyFile, in.data) })
 	cmd.Flags().StringVar(&in.at, "at", "",
 		"use the last scheduled backup before this `TIME`, which may be an age such as 15m")
 	return in
@@ -170,6 +176,9 @@ func (in *backupInput) readOne(location, verb string, use func(restore.Source) e
 	if err != nil {
 		return command.Usagef("--identity: %v", err)
 	}
+	if in.keyFile != "" {
+		source.Identities = append(source.Identities, in.keys)
+	}
 
 	in.from.To = location
 	switch {
@@ -193,7 +202,8 @@ func (in *backupInput) readOne(location, verb string, use func(restore.Source) e
 		err = use(source)
 	}
 	if errors.Is(err, backup.ErrEncrypted) {
-		return fmt.Errorf("%w: name the file with the recipient's private key in --identity", err)
+		return fmt.Errorf("%w: name the file with the recipient's private key in --identity, or, for a server's "+
+			"local backups, its --key-file", err)
 	}
 	return err
 }
@@ -340,7 +350,6 @@ func retentionNotice(level uint32) string {
 }
 
 func backupRestore(a *command.App) *cobra.Command {
-	var data server.DataDir
 	var target restore.Target
 	var later string
 	cmd := &cobra.Command{
@@ -353,9 +362,10 @@ The result is a new cluster, with a new id and CA, that cannot connect to the ol
 Admin, organizer, judge and team tokens, join codes, printed codes and idempotency keys
 still work. Join tokens do not; the first start delivers a new one.
 
-The erasures, revocations, deletions and resets that followed the backup are repeated and
-listed, as far as later backups of the same history have them. To undo a deletion or a
-reset, add --undo-deletions. For a downloaded backup, name the scheduled backups in --later.
+The erasures and revocations that followed the backup are repeated and listed, as far as
+later backups of the same history have them. If those have deletions or resets, the command
+asks whether to undo them; a script answers with --undo-deletions or --undo-deletions=false.
+For a downloaded backup, name the scheduled backups in --later.
 
 Webhooks are deleted, so that a rehearsal sends nothing to their receivers. To replace the
 old cluster, add --keep-webhooks.
@@ -369,23 +379,25 @@ been run again.` + backupSources,
 	}
 
 	in := newBackupInput(a, cmd)
-	cmd.Flags().StringVar(&data.Path, "data", "", "the new node's `DIR`, which must be empty or missing")
-	command.KeyFileFlag(cmd.Flags(), &data.KeyFile)
+	cmd.Flags().StringVar(&in.data, "data", "", "the new node's `DIR`, which must be empty or missing")
 	cmd.Flags().BoolVar(&target.KeepWebhooks, "keep-webhooks", false, "continue to deliver the old cluster's webhooks")
-	cmd.Flags().BoolVar(&target.UndoDeletions, "undo-deletions", false,
-		"do not repeat the later deletions and resets of hunts, teams and owners")
+	target.UndoDeletions = in.askAboutDeletions()
 	cmd.Flags().StringVar(&later, "later", "",
 		"look for later backups in this `DESTINATION`, and not beside the backup")
 
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		data := server.DataDir{Path: in.data, KeyFile: in.keyFile}
 		if data.Path == "" {
 			return command.Usagef("--data DIR is required: the new node's data directory")
+		}
+		if target.Store.Keys, err = in.keys(); err != nil {
+			return err
 		}
 
 		var r *restore.Result
 		if err := in.read(args[0], "Restoring", func(source restore.Source) (err error) {
 			target.Later = in.findLater(later)
-			r, err = server.Restore(cmd.Context(), source, data, target, a.Stderr)
+			r, err = server.Restore(cmd.Context(), source, data.Path, target, a.Stderr)
 			return err
 		}); err != nil {
 			return err
@@ -458,10 +470,7 @@ func restoreText(p *term.Page, r *restore.Result, data server.DataDir) {
 	if repeated("hunt.transfer") {
 		p.Printf("Transferred hunts belong to the admin. Transfer them again.\n")
 	}
-	if repeated("team.delete", "team.reset", "hunt.reset", "hunt.trash", "hunt.delete", "owner.delete") {
-		p.Printf("If a deletion or a reset was the mistake, restore into a new directory with --undo-deletions.\n")
-	}
-	removalsText(p, "Undone, because of --undo-deletions:", r.Removals.Declined)
+	removalsText(p, "Undone, as you have chosen:", r.Removals.Declined)
 
 	flags := "--data " + shell.Quote(data.Path)
 	if data.KeyFile != "" {

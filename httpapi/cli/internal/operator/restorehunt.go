@@ -29,8 +29,9 @@ func backupRestoreHunt(a *command.App) *cobra.Command {
 cards and station sheets work again, but players must join again. The hunt's own staff
 tokens and its webhooks are not restored.
 
-Erasures, resets, deletions, revocations, disqualifications and judges' decisions that followed
-the backup are repeated, if this cluster's audit log has them. The command names what is undone.
+Erasures, revocations, disqualifications and judges' decisions that followed the backup are
+repeated, if this cluster's audit log has them. The command asks whether to undo the later
+resets and deletions of teams, and names what is undone.
 
 An existing hunt is never replaced. If the command is interrupted, the hunt cannot be used
 until it has been run again. "cairn backup inspect" lists the hunts of a backup.` + backupSources +
@@ -40,8 +41,9 @@ until it has been run again. "cairn backup inspect" lists the hunts of a backup.
 	}
 
 	in := newBackupInput(a, cmd)
+	choose := in.askAboutDeletions()
 	cmd.RunE = a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-		return restoreHunt(ctx, a, c, in, args[0], fsm.HuntID(args[1]))
+		return restoreHunt(ctx, a, c, in, args[0], fsm.HuntID(args[1]), choose)
 	})
 	return cmd
 }
@@ -49,6 +51,7 @@ until it has been run again. "cairn backup inspect" lists the hunts of a backup.
 // restoreHunt extracts one hunt from the backup at path into a temporary file, and uploads that.
 func restoreHunt(
 	ctx context.Context, a *command.App, c *client.Client, in *backupInput, path string, id fsm.HuntID,
+	choose deletionChoice,
 ) error {
 	// Reading a backup can take long, so a wrong address or token must fail first.
 	if _, err := client.Call(ctx, c, rest.ListBackups, nil, nil); err != nil {
@@ -66,7 +69,7 @@ func restoreHunt(
 	defer extract.Close()
 
 	written := &command.CountingWriter{Writer: extract, Progress: func(int64) {}}
-	summary, inTrash, err := in.extractHunt(ctx, path, id, written)
+	summary, inTrash, err := in.extractHunt(ctx, c, path, id, choose, written)
 	if err != nil {
 		return err
 	}
@@ -93,7 +96,7 @@ func restoreHunt(
 
 // extractHunt writes one hunt of the backup at path to out, and reports whether the backup has it in the trash.
 func (in *backupInput) extractHunt(
-	ctx context.Context, path string, id fsm.HuntID, out io.Writer,
+	ctx context.Context, c *client.Client, path string, id fsm.HuntID, choose deletionChoice, out io.Writer,
 ) (summary *restore.Summary, inTrash bool, _ error) {
 	err := in.search(path, "Verifying", func(source restore.Source) error {
 		if !source.Rereadable() {
@@ -104,8 +107,17 @@ func (in *backupInput) extractHunt(
 			return err
 		}
 		summary, inTrash = s, hunt.Entry.InTrash()
+
+		deletions, err := teamDeletions(ctx, c, id, s.Started)
+		if err != nil {
+			return err
+		}
+		undo, err := choose(deletions)
+		if err != nil {
+			return err
+		}
 		in.begin("Extracting")
-		return archive.WriteExtract(out, hunt)
+		return archive.WriteExtract(out, hunt, undo)
 	})
 	return summary, inTrash, err
 }

@@ -46,7 +46,7 @@ function Mismatch({ code, warning }: { code: (typeof MISMATCHES)[number]; warnin
   );
 }
 
-/** The server's warnings about backups. A single node without a schedule, such as a laptop, gets only a suggestion. */
+/** The server's warnings about backups. A single node with only its local backups gets a suggestion. */
 export function BackupWarnings({ cluster, link }: { cluster?: Schemas['Cluster']; link?: boolean }) {
   return (
     <>
@@ -56,7 +56,7 @@ export function BackupWarnings({ cluster, link }: { cluster?: Schemas['Cluster']
         if (mismatch) return <Mismatch key={message} code={mismatch} warning={warning} />;
 
         const open = link && <Link to="cluster/backups">{text.backups.open}</Link>;
-        return code === 'backup_absent' && cluster.nodes.length === 1 ? (
+        return code === 'backup_local' ? (
           <Callout key={message} tone="info">
             {text.backups.suggestion} {open}
           </Callout>
