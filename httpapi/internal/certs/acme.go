@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/crypto/acme"
+
 	"cairn/cluster/delay"
 	"cairn/fsm"
 )
@@ -51,13 +53,14 @@ const (
 
 	// peerInterval is how often a node asks for the certificate that another is to order.
 	peerInterval = time.Second
-	// peerTimeout is how long it does so before it orders one itself, in case the other node
-	// cannot reach the authority.
+	// peerTimeout is how long it does so before it orders one itself, in case the other node is stuck.
 	peerTimeout = 10 * time.Minute
-	// The delay after a failed order grows fourfold from minRetry to maxRetry. That stays below
-	// Let's Encrypt's limit of five failed validations per hour.
-	minRetry = 15 * time.Second
-	maxRetry = 16 * time.Minute
+	// The delay after a failed order grows fourfold from minRetry to steadyRetry, and then doubles up to maxRetry.
+	// Let's Encrypt allows an account five failed validations of a name at once and another every 12 minutes, pauses
+	// the name after 1,152 in a row, and asks for retries that slow to one a day ("Rate Limits", "Integration Guide").
+	minRetry    = 15 * time.Second
+	steadyRetry = 16 * time.Minute
+	maxRetry    = 24 * time.Hour
 	// maxSleep bounds a wait for the renewal time, because timers stop while a laptop sleeps.
 	maxSleep = time.Minute
 	// A certificate is renewed after two thirds of its lifetime, or after half if that is below shortLifetime, as
@@ -70,7 +73,8 @@ const (
 // Any node can respond to a challenge, because all derive the same account key; see
 // ServeChallenge. Authorities limit the certificates per set of names, so a node that needs one
 // first asks the other members for theirs. If none has a current one, the responding member with
-// the lowest id orders it. This needs no quorum: if nodes disagree, the cost is a second order.
+// the lowest id orders it. The members share their account's limits, so after a failure they also share the time of
+// the next attempt. This needs no quorum: if nodes disagree, the cost is a second order.
 type ACME struct {
 	conf    ACMEConfig
 	store   *Store
@@ -87,6 +91,9 @@ type state struct {
 	Domains   []string `json:"domains"`
 	PEM       string   `json:"pem,omitempty"` // the key and the chain
 	Ordering  bool     `json:"ordering,omitempty"`
+	// Attempts counts the cluster's orders since its certificate was last current. RetryAt is the time of the next.
+	Attempts int       `json:"attempts,omitempty"`
+	RetryAt  time.Time `json:"retry_at,omitzero"`
 }
 
 // OpenACME loads the certificate of an earlier run into store, if there is one for conf. It orders
@@ -115,6 +122,7 @@ func OpenACME(conf ACMEConfig, store *Store, cluster Cluster, disk Disk) (*ACME,
 	}
 	if stored, ok := a.decode(data); ok {
 		a.adopt(stored.PEM, "data directory")
+		a.state.Attempts, a.state.RetryAt = stored.Attempts, stored.RetryAt
 	}
 
 	a.share(false)
@@ -125,47 +133,78 @@ func OpenACME(conf ACMEConfig, store *Store, cluster Cluster, disk Disk) (*ACME,
 func (a *ACME) Run(ctx context.Context) {
 	defer a.http.CloseIdleConnections()
 
-	var (
-		waitingSince time.Time // when the renewal became due; zero while the certificate is current
-		retryAt      time.Time // this node places no order before it
-		retry        = minRetry
-	)
-	for wait := time.Duration(0); delay.Sleep(ctx, wait); {
+	var dueSince time.Time // when the renewal became due; zero while the certificate is current
+
+	// An operator who has repaired the cause of failures restarts any node, and need not wait for the next attempt.
+	restarted := a.state.Attempts > 0
+	for wait := time.Duration(0); delay.Sleep(ctx, wait); restarted = false {
 		wait = min(a.untilRenewal(), maxSleep)
 		if wait > 0 {
-			waitingSince = time.Time{}
-			retryAt = time.Time{}
-			retry = minRetry
+			dueSince = time.Time{}
+			if a.state.Attempts > 0 {
+				a.state.Attempts, a.state.RetryAt = 0, time.Time{}
+				a.save()
+			}
 			continue
 		}
 
 		// The certificate is missing or due for renewal. Another member may already have a newer one.
 		wait = peerInterval
-		if waitingSince.IsZero() {
-			waitingSince = time.Now()
+		if dueSince.IsZero() {
+			dueSince = time.Now()
 		}
-		ownTurn := a.askPeers(ctx)
-		if a.untilRenewal() > 0 || time.Now().Before(retryAt) {
+		ownTurn, peerOrders := a.askPeers(ctx)
+		if a.untilRenewal() > 0 {
 			continue
 		}
 
-		// Another member is expected to order it. That member may be unable to reach the authority, so
-		// the wait is limited.
-		if !ownTurn && time.Since(waitingSince) < peerTimeout {
-			continue
+		mayOrder := restarted || (ownTurn && time.Since(a.state.RetryAt) >= 0)
+		peerIsLate := min(time.Since(dueSince), time.Since(a.state.RetryAt)) >= peerTimeout
+		if (mayOrder && !peerOrders) || peerIsLate {
+			a.attempt(ctx)
 		}
-
-		if err := a.renew(ctx); err != nil && ctx.Err() == nil {
-			a.store.fail(
-				"cannot obtain a TLS certificate; check that each name or address leads to this cluster and that its port 80 is open",
-				"names", a.conf.Domains, "err", err, "retry_in", retry,
-			)
-		}
-
-		// The delay also follows a success, so that a wrong clock cannot cause a flood of orders.
-		retryAt = time.Now().Add(retry)
-		retry = min(4*retry, maxRetry)
 	}
+}
+
+// attempt orders a certificate, and sets the time of the cluster's next attempt. Meanwhile the other members see this
+// node as ordering, so that they do not order one too.
+func (a *ACME) attempt(ctx context.Context) {
+	a.share(true)
+	err := a.renew(ctx)
+	if err != nil && ctx.Err() != nil {
+		a.share(false)
+		return
+	}
+
+	// The delay also follows a success, so that a wrong clock cannot cause a flood of orders.
+	retry := retryDelay(a.state.Attempts, err)
+	a.state.Attempts++
+	a.state.RetryAt = time.Now().Add(retry).Round(0) // by the wall clock, which runs while a laptop sleeps
+	a.save()
+
+	if err != nil {
+		a.store.fail("cannot obtain a TLS certificate; check that each name or address leads to this cluster "+
+			"and that its port 80 is open, then restart a node to try again at once",
+			"names", a.conf.Domains, "err", err, "retry_in", retry)
+	}
+}
+
+// retryDelay returns the delay after an attempt that ended with err, and that followed so many earlier attempts.
+func retryDelay(earlier int, err error) time.Duration {
+	retry := minRetry
+	for ; earlier > 0 && retry < maxRetry; earlier-- {
+		if retry < steadyRetry {
+			retry *= 4
+		} else {
+			retry *= 2
+		}
+	}
+
+	if rejection, ok := errors.AsType[*acme.Error](err); ok {
+		requested, _ := acme.RateLimit(rejection)
+		retry = max(retry, requested)
+	}
+	return min(retry, maxRetry)
 }
 
 // untilRenewal returns the time until the certificate is due for renewal. It is not positive if that time
@@ -181,27 +220,35 @@ func (a *ACME) untilRenewal() time.Duration {
 	return time.Until(c.Leaf.NotAfter) - lifetime(c)/3
 }
 
-// askPeers adopts the newest certificate of the other members. It reports whether it is this node's turn
-// to order the next: no responding member has a lower id, or is already ordering.
-func (a *ACME) askPeers(ctx context.Context) (ownTurn bool) {
-	ownTurn = true
+// askPeers adopts the newest certificate of the other members, and their attempts to replace it. It reports whether
+// the next attempt is this node's, and whether another member is ordering now.
+func (a *ACME) askPeers(ctx context.Context) (ownTurn, peerOrders bool) {
+	members := []fsm.NodeID{a.cluster.ID()}
 	for id, data := range a.cluster.Shared(ctx) {
-		if peer, ok := a.decode(data); ok {
-			ownTurn = ownTurn && a.cluster.ID() < id && !peer.Ordering
-			if a.adopt(peer.PEM, "member "+string(id)) {
-				a.save()
-			}
+		peer, ok := a.decode(data)
+		if !ok {
+			continue
+		}
+		members = append(members, id)
+		peerOrders = peerOrders || peer.Ordering
+
+		if a.adopt(peer.PEM, "member "+string(id)) {
+			a.save()
+		}
+		if peer.PEM == a.state.PEM && peer.Attempts > a.state.Attempts {
+			a.state.Attempts = peer.Attempts
+			a.state.RetryAt = time.Now().Add(min(time.Until(peer.RetryAt), maxRetry)).Round(0)
+			a.save()
 		}
 	}
-	return ownTurn
+
+	// The members take turns, because some may be unable to reach the authority.
+	slices.Sort(members)
+	return members[a.state.Attempts%len(members)] == a.cluster.ID(), peerOrders
 }
 
-// renew orders a certificate and puts it to use. Meanwhile the other members see this node as ordering,
-// so that they do not order one too.
+// renew orders a certificate and puts it to use.
 func (a *ACME) renew(ctx context.Context) error {
-	a.share(true)
-	defer a.share(false)
-
 	pem, err := a.order(ctx)
 	if err != nil {
 		return err
@@ -209,13 +256,12 @@ func (a *ACME) renew(ctx context.Context) error {
 	if !a.adopt(pem, a.conf.Directory) {
 		return errors.New("the authority's certificate is not valid, or not newer than the current one")
 	}
-	a.save()
 	return nil
 }
 
 // decode reads a state. ok is false if it is malformed or belongs to another configuration.
 func (a *ACME) decode(data []byte) (s state, ok bool) {
-	ok = json.Unmarshal(data, &s) == nil
+	ok = json.Unmarshal(data, &s) == nil && s.Attempts >= 0
 	return s, ok && s.Directory == a.conf.Directory && slices.Equal(s.Domains, a.conf.Domains)
 }
 
@@ -237,7 +283,7 @@ func newer(c, than *tls.Certificate) bool {
 // share publishes the state to the other members, and returns it as encoded.
 func (a *ACME) share(ordering bool) (encoded []byte) {
 	a.state.Ordering = ordering
-	encoded, _ = json.Marshal(a.state) // strings always encode
+	encoded, _ = json.Marshal(a.state) // its fields always encode
 	a.cluster.Share(encoded)
 	return encoded
 }
