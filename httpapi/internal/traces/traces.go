@@ -14,6 +14,8 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -23,6 +25,8 @@ import (
 	"go.opentelemetry.io/otel/sdk/trace"
 	api "go.opentelemetry.io/otel/trace"
 	"google.golang.org/protobuf/proto"
+
+	"cairn/cluster/delay"
 )
 
 const (
@@ -31,9 +35,17 @@ const (
 	// sendTimeout limits one export, and stopTimeout the final flush.
 	sendTimeout = 10 * time.Second
 	stopTimeout = 2 * time.Second
+	// sendAttempts limits the requests of one export. The delay between them doubles from minRetry.
+	sendAttempts = 3
+	minRetry     = 500 * time.Millisecond
 	// maxResponse is the number of bytes read from a collector's response.
 	maxResponse = 4 << 10
 )
+
+// retryable lists the statuses after which the OTLP specification asks for another attempt.
+var retryable = []int{
+	http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout,
+}
 
 // Config configures sampling and export.
 type Config struct {
@@ -151,6 +163,29 @@ func (s *sender) send(ctx context.Context, spans []trace.ReadOnlySpan) error {
 	if err != nil {
 		return err
 	}
+
+	for attempt := 1; ; attempt++ {
+		err := s.post(ctx, body)
+		r, ok := errors.AsType[rejection](err)
+		if !ok || !slices.Contains(retryable, r.status) || attempt == sendAttempts {
+			return err
+		}
+		if !delay.Sleep(ctx, max(r.retryAfter, delay.Exponential(minRetry, sendTimeout, attempt-1))) {
+			return err
+		}
+	}
+}
+
+// rejection is a collector's response other than a success.
+type rejection struct {
+	status     int
+	detail     []byte
+	retryAfter time.Duration
+}
+
+func (r rejection) Error() string { return fmt.Sprintf("status %d: %q", r.status, r.detail) }
+
+func (s *sender) post(ctx context.Context, body []byte) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.url, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -168,7 +203,8 @@ func (s *sender) send(ctx context.Context, spans []trace.ReadOnlySpan) error {
 
 	detail, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponse)) // for the error message and connection reuse
 	if resp.StatusCode/100 != 2 {
-		return fmt.Errorf("%s: %q", resp.Status, detail)
+		seconds, _ := strconv.Atoi(resp.Header.Get("Retry-After")) // without a number, the backoff applies
+		return rejection{resp.StatusCode, detail, time.Duration(seconds) * time.Second}
 	}
 	return nil
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
@@ -118,6 +120,29 @@ func TestRedirect(t *testing.T) {
 	}
 	if err := s.send(t.Context(), nil); err == nil {
 		t.Error("a redirect counts as taken")
+	}
+}
+
+// throttling responds with a status to its first request, as in "OTLP/HTTP Throttling" of the OTLP specification.
+type throttling struct{ status, requests int }
+
+func (c *throttling) RoundTrip(*http.Request) (*http.Response, error) {
+	if c.requests++; c.requests > 1 {
+		return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
+	}
+	return &http.Response{StatusCode: c.status, Header: http.Header{"Retry-After": {"3"}}, Body: http.NoBody}, nil
+}
+
+func TestThrottledExportIsRepeated(t *testing.T) {
+	for status, wait := range map[int]time.Duration{429: 3 * time.Second, 503: 3 * time.Second, 400: 0, 500: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			s, _ := newSender(Config{Collector: "http://collector"}, nil)
+			s.client.Transport = &throttling{status: status}
+			began := time.Now()
+			if err := s.send(t.Context(), nil); (err == nil) != (wait > 0) || time.Since(began) != wait {
+				t.Errorf("%d: after %v: %v", status, time.Since(began), err)
+			}
+		})
 	}
 }
 
