@@ -184,13 +184,13 @@ func New(cfg Config) *Handler {
 		Config:    cfg,
 		game:      cfg.Cluster.Game(),
 		site:      site.New(cfg.Site, cfg.Limits.Proxies),
-		geocoder:  geocoder.New(cmp.Or(cfg.Geocoder, geocoder.OpenStreetMap), cfg.Version),
 		sso:       sso.New(cfg.OIDC, cfg.Logger),
 		scrape:    metrics.Handler(cfg.Registry),
 		metrics:   newMetrics(cfg.Registry, cfg.Cluster),
 		templates: sync.OnceValues(func() (rest.Templates, error) { return loadTemplates(cfg.Templates) }),
 	}
 	a.site.Confirmed = func() string { return a.siteSettings().PublicURL }
+	a.geocoder = geocoder.New(cmp.Or(cfg.Geocoder, geocoder.OpenStreetMap), cfg.Version, a.site.LinkURL)
 	a.hostCheck = site.NewHostCheck(a.site, cfg.Cluster.SetHostReplaced)
 	a.events = newEventStreams(cfg, a.game)
 	table := routes(a)

@@ -12,7 +12,9 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
@@ -38,6 +40,8 @@ const (
 	// maxWait bounds the wait for that interval, and so the queue.
 	maxWait = 2 * time.Second
 	timeout = 4 * time.Second
+	// After status 429, no request is sent for as long as the service asks, within these bounds.
+	minPause, maxPause = time.Minute, time.Hour
 )
 
 // OpenStreetMap is the public Nominatim, which needs no key. The client keeps to its usage policy,
@@ -70,18 +74,23 @@ func (*URL) Type() string { return "URL" }
 // Client searches at one service. It is safe for concurrent use.
 type Client struct {
 	url     URL
-	agent   string
+	version string
+	site    func() string
 	http    http.Client
 	limiter *rate.Limiter
 	cache   *lru.Cache[string, *rest.Addresses]
+
+	pausedUntil atomic.Int64 // in Unix milliseconds
 }
 
-// New returns a client that identifies itself with the program's version. With an empty URL, it finds nothing.
-func New(u URL, version string) *Client {
+// New returns a client that identifies itself with the program's version and the URL that site returns, if any.
+// Nominatim counts and bans by application, so installations must be told apart. With an empty u, it finds nothing.
+func New(u URL, version string, site func() string) *Client {
 	cache, _ := lru.New[string, *rest.Addresses](maxCached) // fails only for a size below 1
 	return &Client{
-		url:   u,
-		agent: "Cairn/" + version,
+		url:     u,
+		version: version,
+		site:    site,
 		http: http.Client{
 			Timeout: timeout,
 			// A redirect could lead into the node's own network.
@@ -110,7 +119,7 @@ func (c *Client) Search(ctx context.Context, query string) (*rest.Addresses, err
 
 	queued, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
-	if c.limiter.Wait(queued) != nil {
+	if c.limiter.Wait(queued) != nil || time.Now().UnixMilli() < c.pausedUntil.Load() {
 		return nil, fsm.Errorf(fsm.Overloaded, "too many addresses are being searched; try again in a moment")
 	}
 
@@ -129,7 +138,11 @@ func (c *Client) fetch(ctx context.Context, query string) (*rest.Addresses, erro
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Unavailable, "the geocoder's URL is invalid; check --geocoder")
 	}
-	req.Header.Set("User-Agent", c.agent)
+	agent := "Cairn/" + c.version
+	if site := c.site(); site != "" {
+		agent += " (+" + site + ")"
+	}
+	req.Header.Set("User-Agent", agent)
 	req.Close = true // searches are rare
 
 	resp, err := c.http.Do(req)
@@ -138,6 +151,11 @@ func (c *Client) fetch(ctx context.Context, query string) (*rest.Addresses, erro
 	}
 	defer resp.Body.Close()
 
+	if resp.StatusCode == http.StatusTooManyRequests {
+		seconds, _ := strconv.Atoi(resp.Header.Get("Retry-After")) // without a number, minPause applies
+		pause := min(max(time.Duration(seconds)*time.Second, minPause), maxPause)
+		c.pausedUntil.Store(time.Now().Add(pause).UnixMilli())
+	}
 	if resp.StatusCode != http.StatusOK {
 		return nil, fsm.Errorf(fsm.Unavailable, "the geocoder responded with status %d", resp.StatusCode)
 	}

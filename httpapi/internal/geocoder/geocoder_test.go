@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -35,7 +36,7 @@ func (s service) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func newClient(s service) *Client {
-	c := New("https://geo.example/search?key=secret&q={query}", "test")
+	c := New("https://geo.example/search?key=secret&q={query}", "test", func() string { return "https://hunt.example" })
 	c.http.Transport = s
 	return c
 }
@@ -90,6 +91,26 @@ func TestBurstIsShed(t *testing.T) {
 		wg.Wait()
 		if n := requests.Load(); n < 2 || n > 3 {
 			t.Errorf("the service received %d requests, want one for each second of the queue", n)
+		}
+	})
+}
+
+// Nominatim's usage policy demands a User-Agent that identifies the application, and blocks clients that do not slow
+// down.
+func TestPauseAfterTooManyRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var agents []string
+		c := newClient(func(r *http.Request) (int, string) {
+			agents = append(agents, r.UserAgent())
+			return http.StatusTooManyRequests, ""
+		})
+		for began := time.Now(); time.Since(began) < minPause+10*time.Second; time.Sleep(5 * time.Second) {
+			c.Search(t.Context(), "school")
+		}
+
+		const agent = "Cairn/test (+https://hunt.example)"
+		if !slices.Equal(agents, []string{agent, agent}) {
+			t.Errorf("the service received %q, want one request before the pause and one after it", agents)
 		}
 	})
 }
