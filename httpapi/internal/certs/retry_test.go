@@ -104,7 +104,12 @@ func TestRetryDelay(t *testing.T) {
 		earlier int
 		err     error
 		want    time.Duration
-	}{{0, errors.New("closed"), minRetry}, {10, nil, 24 * time.Hour}, {5000, nil, 24 * time.Hour}, {0, limited, 2 * time.Hour}} {
+	}{
+		{0, errors.New("closed"), minRetry},
+		{10, nil, 24 * time.Hour},
+		{5000, nil, 24 * time.Hour},
+		{0, limited, 2 * time.Hour},
+	} {
 		if got := retryDelay(tt.earlier, tt.err); got != tt.want {
 			t.Errorf("%+v: got %v", tt, got)
 		}
