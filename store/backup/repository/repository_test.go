@@ -19,6 +19,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"filippo.io/age"
 
@@ -422,7 +423,9 @@ func from(step int, f fault) (_ fault, reached func() bool) {
 
 // TestOutageAtEachStep fails all requests from one step of a backup and a pruning on. The failed requests take effect
 // never, at once, or only after the same or a new leader has gone on.
-func TestOutageAtEachStep(t *testing.T) {
+func TestOutageAtEachStep(t *testing.T) { synctest.Test(t, testOutageAtEachStep) }
+
+func testOutageAtEachStep(t *testing.T) {
 	const never = -1
 	for _, newLeader := range []bool{false, true} {
 		for effectAfter := never; effectAfter <= 3; effectAfter++ {
@@ -508,6 +511,28 @@ func TestSeveralLeadersAtOnce(t *testing.T) {
 			b.requireNoGarbage(fmt.Sprint("seed ", seed))
 		})
 	}
+}
+
+// Amazon S3 responds with 503 while it scales, and asks for a backoff ("Performance design patterns for Amazon S3").
+func TestBusyStoreIsAwaited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBucket(t)
+		l := b.elect()
+		w, _ := l.repo.Begin(t.Context())
+		defer w.Close()
+
+		busyUntil := time.Now().Add(2500 * time.Millisecond)
+		l.fault = func(do func()) error {
+			if time.Now().Before(busyUntil) {
+				return errDown
+			}
+			do()
+			return nil
+		}
+		if err := errors.Join(w.Add(fileSection("photo"), text("photo")), w.flush()); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestFirstBackupIsResumed(t *testing.T) {

@@ -12,9 +12,11 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/restic/chunker"
 	"golang.org/x/sync/errgroup"
@@ -40,6 +42,9 @@ const (
 
 	// putAttempts is how often an object is sent if the store rejects it, as a busy store does now and then.
 	putAttempts = 3
+	// putBackoff is the least delay before the second attempt, and doubles for the third. Amazon S3 asks for a backoff
+	// after status 503, and Cloudflare R2 and Google Cloud Storage allow one write of a key per second.
+	putBackoff = time.Second
 	// fullAfter is the number of rejected backups after which a store may be full. Not every store says so.
 	fullAfter = 2
 )
@@ -309,8 +314,15 @@ func (w *Writer) upload(path string, content []byte, to []backup.Recipient, mayE
 	}
 	for attempt := 1; w.sending.Err() == nil; attempt++ {
 		stored, err := put(w.sending, w.repo.conf.Store, path, payload)
-		if _, brokeOff := errors.AsType[net.Error](err); err == nil || brokeOff || attempt == putAttempts {
+		_, brokeOff := errors.AsType[net.Error](err)
+		if err == nil || brokeOff || store.IsDiskFull(err) || attempt == putAttempts {
 			return len(stored), err
+		}
+
+		backoff := putBackoff << (attempt - 1)
+		select {
+		case <-time.After(backoff + rand.N(backoff/2)):
+		case <-w.sending.Done():
 		}
 	}
 	return 0, w.sending.Err()
