@@ -3,6 +3,7 @@
 import L from 'leaflet';
 import { createPortal, useEffect, useLayoutEffect, useRef, useState, type ReactNode } from 'preact/compat';
 import { backgroundLayer, boundsOf, type Background } from './background';
+import { Credit } from './Credit';
 import type { Point } from './geometry';
 
 interface LayerProps {
@@ -119,7 +120,7 @@ export function BackgroundLayer({ map, source, allowed, urlOf, onError, onTileLo
       {source.image && source.corners && (
         <TurnedPicture map={map} url={urlOf(source.image)} corners={source.corners} onError={onError} />
       )}
-      {source.attribution && <p className="map-attribution">{source.attribution}</p>}
+      <Credit source={source} />
     </>
   );
 }
