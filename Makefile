@@ -143,7 +143,7 @@ test-upgrade: web-tools ## upgrade a cluster, roll back and finalize, with open 
 	$(MAKE) jepsen NEMESIS=upgrade
 
 test-interop: web ## test with other S3 stores, identity providers, proxies and client generators (make deps ARGS=interop)
-	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^TestInterop' $(ARGS) ./httpapi/systemtest/e2e
+	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^TestInterop' $(ARGS) ./httpapi/systemtest/e2e ./store/blob/s3
 
 test-deploy: web-tools ## run docs/deploy under real proxies, systemd, Podman and Kubernetes, and the Windows binary under Wine
 	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 90m -run '^Test(Proxies|Kubernetes)' ./httpapi/systemtest/e2e

@@ -3,10 +3,12 @@ package cluster
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"cairn/cluster/backup"
+	"cairn/cluster/condition"
 	"cairn/cluster/delay"
 	"cairn/cluster/internal/heartbeat"
 )
@@ -37,6 +39,8 @@ type ExternalStore struct {
 	URL string
 	// Check returns an error unless the store is usable.
 	Check func(context.Context) error
+	// Retention returns why the store keeps what is deleted from it, or "". It does not block, and may be nil.
+	Retention func() string
 }
 
 // storeMonitor checks one store periodically.
@@ -107,4 +111,18 @@ func (n *Node) storeResults() (results []heartbeat.Store) {
 		results = append(results, result)
 	}
 	return results
+}
+
+// retentionWarnings names the stores in which deleted data remains.
+func (n *Node) retentionWarnings() (warnings []condition.Warning) {
+	for _, s := range n.conf.Stores {
+		if s.Retention == nil {
+			continue
+		}
+		if reason := strings.TrimSuffix(s.Retention(), "."); reason != "" {
+			warnings = append(warnings, condition.StoreKeepsVersions.Warn(
+				"The store for %s, %s, keeps deleted objects as old versions: %s.", s.Use, s.URL, reason))
+		}
+	}
+	return warnings
 }

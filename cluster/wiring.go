@@ -319,6 +319,7 @@ func (n *Node) warnings() []condition.Warning {
 	warnings = append(warnings, n.oldImageWarnings()...)
 	warnings = append(warnings, n.admin.Warnings()...)
 	warnings = append(warnings, n.hooks.Warnings()...)
+	warnings = append(warnings, n.retentionWarnings()...)
 	if n.conf.Warnings != nil {
 		warnings = append(warnings, n.conf.Warnings()...)
 	}

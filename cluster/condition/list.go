@@ -91,6 +91,9 @@ var (
 		"The nodes keep uploaded files in different places", "Give all nodes the same --media.")
 	StoreSlow = declare("store_slow", SeverityWarning, "CairnStoreSlow", "External storage is slow",
 		"Check the link to the store, and its load.")
+	StoreKeepsVersions = declare("store_keeps_versions", SeverityWarning, "CairnStoreKeepsVersions",
+		"External storage keeps erased data",
+		"For media, allow listing and deleting versions. For backups, add a lifecycle rule that expires them.")
 )
 
 // Single hunts.

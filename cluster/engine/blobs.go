@@ -25,6 +25,8 @@ type Blobs interface {
 	// delay. It keeps a file that has another reference. After an error, the remaining copies are
 	// deleted like any others that have no reference.
 	Purge(ctx context.Context, hunt fsm.HuntRef, removed []partition.Blob) error
+	// RetainsDeleted reports whether the object store is known to keep old versions of the files that Purge deletes.
+	RetainsDeleted() bool
 	// Scratch returns an empty file on the node's data disk, for an upload that must be read more than once. The caller
 	// closes and removes it. It is Unavailable if the disk is too full for uploads.
 	Scratch() (*os.File, error)

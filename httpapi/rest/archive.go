@@ -58,8 +58,9 @@ var (
 		Doc: "It is gone from the API at once, and from the data directories of running nodes within 10 minutes. " +
 			"Team names and scores stay, and teams stay signed in. A timeline from which something was erased " +
 			"gets the event `erased`, on which an app must discard its copy. One request works for at most half " +
-			"of its timeout; repeat it with `page_token` until `done` is true.",
-		Errors:     []fsm.Kind{fsm.Invalid},
+			"of its timeout; repeat it with `page_token` until `done` is true. If the object store keeps old " +
+			"versions of photos, the last request erases the rest and fails with `conflict`.",
+		Errors:     []fsm.Kind{fsm.Invalid, fsm.Conflict},
 		Idempotent: true, Fresh: true,
 		Sample: `{"photos": true, "positions": true}`,
 	})

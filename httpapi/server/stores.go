@@ -26,12 +26,15 @@ type externalStores struct {
 func openStores(ctx context.Context, conf Config) (externalStores, error) {
 	var s externalStores
 	if conf.Media.URL != "" {
+		conf.Media.EraseVersions = true
 		bucket, err := s3.New(conf.Media)
 		if err != nil {
 			return s, fmt.Errorf("--media: %w", err)
 		}
 		s.objects = bucket
-		s.all = append(s.all, cluster.ExternalStore{Use: cluster.StoreMedia, URL: bucket.URL(), Check: bucket.Check})
+		s.all = append(s.all, cluster.ExternalStore{
+			Use: cluster.StoreMedia, URL: bucket.URL(), Check: bucket.Check, Retention: bucket.Retention,
+		})
 	}
 
 	b := conf.Backups
@@ -55,7 +58,13 @@ func openStores(ctx context.Context, conf Config) (externalStores, error) {
 			return s, fmt.Errorf("--backup-to: %w", err)
 		}
 		s.backups.To = to
-		s.all = append(s.all, cluster.ExternalStore{Use: cluster.StoreBackups, URL: to.URL(), Check: to.Check})
+
+		// Old versions of backups are not erased, because they may be the operator's protection against ransomware.
+		external := cluster.ExternalStore{Use: cluster.StoreBackups, URL: to.URL(), Check: to.Check}
+		if bucket, ok := to.(*s3.Store); ok {
+			external.Retention = bucket.Retention
+		}
+		s.all = append(s.all, external)
 	}
 
 	if !store.Empty(conf.Data) {

@@ -352,3 +352,6 @@ func (s *Store) evict(size int64) {
 		s.remove(byAge[i])
 	}
 }
+
+// ErrRetained means that an object store has hidden a deleted object, but keeps its content as an old version.
+var ErrRetained = errors.New("the object store keeps an old version")

@@ -135,6 +135,40 @@ func TestErasureReachesTheObjectStore(t *testing.T) {
 	})
 }
 
+func TestErasureIsNotDoneWhileTheStoreKeepsVersions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		objects := &bucket{}
+		objects.locked.Store(true)
+		s := newSimTuned(t, 2, 2, func(_ *simNode, c *cluster.Config) {
+			c.Objects = objects
+			c.Stores = []cluster.ExternalStore{{
+				Use: cluster.StoreMedia, URL: objects.URL(), Retention: objects.Retention,
+				Check: func(context.Context) error { return nil },
+			}}
+		})
+		defer s.close()
+		s.create(1)
+		s.readable(s.photos(40, 0))
+
+		m, err := s.live(1).media(t.Context(), "h")
+		if err != nil {
+			t.Fatal(err)
+		}
+		e := organize.Erasure{Photos: true}
+		if err := m.game.Privacy.Erase(t.Context(), m.Session, &e); !isKind(err, fsm.Conflict) || e.Done {
+			t.Errorf("the erasure is %+v: %v", e, err)
+		}
+		s.until("the status names the store", func() bool { return s.warns(0, "store_keeps_versions") })
+
+		objects.locked.Store(false)
+		time.Sleep(15 * time.Minute)
+		if keys := objects.keys(); len(keys) > 0 || s.warns(0, "store_keeps_versions") {
+			t.Errorf("once the store allows it, the bucket has %v, or the warning stays", keys)
+		}
+		s.eraseAll()
+	})
+}
+
 // readHook is an empty reader that calls a function.
 type readHook func()
 

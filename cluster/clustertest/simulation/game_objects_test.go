@@ -22,12 +22,14 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/cluster/delay"
 	"cairn/fsm"
+	"cairn/store/blob"
 )
 
 // bucket is an object store in memory. It lists keys in descending order, and shows an object while it is written.
 type bucket struct {
 	objects  sync.Map
 	listings atomic.Int32
+	locked   atomic.Bool // Delete leaves the object as an old version
 	// transfer, if set, runs during each Put, and may delay it or make it fail.
 	transfer func(ctx context.Context, key string) error
 }
@@ -67,7 +69,20 @@ func (b *bucket) Get(_ context.Context, key string, to io.Writer) error {
 	return err
 }
 
-func (b *bucket) Delete(_ context.Context, key string) error { b.objects.Delete(key); return nil }
+func (b *bucket) Delete(_ context.Context, key string) error {
+	if b.locked.Load() {
+		return blob.ErrRetained
+	}
+	b.objects.Delete(key)
+	return nil
+}
+
+func (b *bucket) Retention() string {
+	if b.locked.Load() {
+		return "it is locked"
+	}
+	return ""
+}
 
 func (b *bucket) keys() (keys []string) {
 	for key := range b.objects.Range {

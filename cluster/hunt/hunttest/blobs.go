@@ -91,3 +91,5 @@ func (e *Engine) HuntBackup(id fsm.HuntID) *engine.HuntBackup {
 	}
 	return b
 }
+
+func (blobs) RetainsDeleted() bool { return false }

@@ -48,7 +48,8 @@ func (e *Erasure) Kinds() string {
 }
 
 // Erase advances e by a bounded number of teams. After an error, the step can be repeated. It is
-// NotFound, and erases nothing, if a named team does not exist. It needs permission.Organize.
+// NotFound, and erases nothing, if a named team does not exist. The last step is a Conflict, after it has erased all
+// that it can, if the object store keeps the photos. It needs permission.Organize.
 func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure) error {
 	if err := session.Require(permission.Organize); err != nil {
 		return err
@@ -112,12 +113,28 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 		}
 	}
 
+	// What counts is the store, and not this step's files, because a repetition no longer finds the files.
+	if done && e.Photos && s.engine.Blobs().RetainsDeleted() && (e.Files > 0 || takesUploads(session)) {
+		return fsm.Errorf(fsm.Conflict, "the erasure is incomplete: the photos are gone from Cairn, but the object "+
+			"store keeps them as old versions; ask the server's admin to allow their deletion")
+	}
+
 	e.Teams += len(teams)
 	e.Done = done
 	if !e.Done {
 		e.After = teams[len(teams)-1]
 	}
 	return nil
+}
+
+func takesUploads(session *access.Session) bool {
+	clues := session.Hunt().Document.Clues
+	for i := range clues {
+		if clues[i].TakesUpload() {
+			return true
+		}
+	}
+	return false
 }
 
 // recordEmptyErasure records an erasure that has found nothing, whose commands therefore have no record. A backup may

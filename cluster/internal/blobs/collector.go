@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/partition"
+	"cairn/store/blob"
 )
 
 // listInterval is the time between two listings of a partition's objects by one leader.
@@ -216,11 +217,13 @@ func (c *objectCollector) deleteUnreferenced(
 		}
 
 		workers.Go(func() error {
+			// A store may retain an object for months, so the next attempt is left to the next listing.
 			err := s.conf.Objects.Delete(ctx, key)
-			if err == nil {
-				forget(key)
+			if err != nil && !errors.Is(err, blob.ErrRetained) {
+				return err
 			}
-			return err
+			forget(key)
+			return nil
 		})
 	}
 

@@ -29,8 +29,11 @@ type ObjectStore interface {
 	Put(ctx context.Context, key string, content io.ReadSeeker, size int64) error
 	Stat(ctx context.Context, key string) (size int64, _ error)
 	Get(ctx context.Context, key string, to io.Writer) error
+	// Delete deletes every version of an object. It returns blob.ErrRetained if the store refuses that.
 	Delete(ctx context.Context, key string) error
-	// List yields the keys that have the prefix, in any order.
+	// Retention returns why the store keeps deleted objects, or "" if it is not known to. It does not block.
+	Retention() string
+	// List yields the keys that have the prefix, in any order. They include those of retained objects.
 	List(ctx context.Context, prefix string) iter.Seq2[string, error]
 }
 

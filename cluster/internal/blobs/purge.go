@@ -59,6 +59,11 @@ func (s *Service) Purge(ctx context.Context, hunt fsm.HuntRef, removed []partiti
 	return calls.Wait()
 }
 
+// RetainsDeleted implements engine.Blobs.
+func (s *Service) RetainsDeleted() bool {
+	return s.conf.Objects != nil && s.conf.Objects.Retention() != ""
+}
+
 // deleteObjects deletes the objects of the removed references from the object store. It need not check for other
 // references, because each reference has a separate object.
 func (s *Service) deleteObjects(ctx context.Context, removed []partition.Blob) error {

@@ -25,6 +25,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"cairn/store/blob"
 )
 
 // maxURL is the length limit of Config.URL, which is stored with every reference.
@@ -36,10 +38,21 @@ type Config struct {
 	// URL is s3://BUCKET or s3://BUCKET/PREFIX.
 	URL string
 	// Endpoint is the server's http or https URL. It defaults to AWS_ENDPOINT_URL_S3, to
-	// AWS_ENDPOINT_URL, and then to Amazon S3.
+	// AWS_ENDPOINT_URL, and then to Amazon S3. If the host begins with "{bucket}.", requests name the bucket there
+	// instead of in the path.
 	Endpoint string
 	// Region defaults to AWS_REGION, to AWS_DEFAULT_REGION, and then to what the server reports.
 	Region string
+	// EraseVersions makes Delete remove an object's old versions too. Otherwise they are left to the bucket's rules.
+	EraseVersions bool
+}
+
+// bucketInHost marks an endpoint of a store that accepts only virtual-hosted-style requests.
+const bucketInHost = "://{bucket}."
+
+func (c Config) endpoint() string {
+	return cmp.Or(c.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"),
+		"https://s3.amazonaws.com")
 }
 
 // Validate checks the syntax of URL and Endpoint.
@@ -58,11 +71,12 @@ func (c Config) parse() (bucket, prefix string, endpoint *url.URL, err error) {
 		)
 	}
 
-	endpoint, err = url.Parse(cmp.Or(c.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"),
-		"https://s3.amazonaws.com"))
+	endpoint, err = url.Parse(strings.Replace(c.endpoint(), bucketInHost, "://", 1))
 	if err != nil || (endpoint.Scheme != "http" && endpoint.Scheme != "https") || endpoint.Host == "" ||
 		endpoint.User != nil {
-		return "", "", nil, errors.New("the endpoint must be http://HOST[:PORT] or https://HOST[:PORT]")
+		return "", "", nil, errors.New(
+			"the endpoint must be http://HOST[:PORT], https://HOST[:PORT] or https://{bucket}.HOST",
+		)
 	}
 
 	// The path is part of a request's signature. The client library cannot sign a base path, and stores disagree on
@@ -83,7 +97,11 @@ type Store struct {
 	bucket string
 	prefix string // empty, or ends with a slash
 
-	probed atomic.Bool // the last Check succeeded
+	eraseVersions bool
+
+	probed    atomic.Bool               // the last Check succeeded
+	versioned atomic.Bool               // the store has said that it keeps versions
+	retention atomic.Pointer[retention] // see Retention
 }
 
 // New returns a Store without accessing the network.
@@ -99,8 +117,14 @@ func New(c Config) (*Store, error) {
 	}
 	transport.ResponseHeaderTimeout = 0 // progressTransport replaces it
 
+	lookup := minio.BucketLookupAuto
+	if strings.Contains(c.endpoint(), bucketInHost) {
+		lookup = minio.BucketLookupDNS
+	}
+
 	client, err := minio.New(endpoint.Host, &minio.Options{
-		Transport: progressTransport{transport},
+		Transport:    markerTransport{progressTransport{transport}},
+		BucketLookup: lookup,
 		Creds: credentials.NewChainCredentials([]credentials.Provider{
 			&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, &credentials.IAM{},
 		}),
@@ -112,7 +136,7 @@ func New(c Config) (*Store, error) {
 		return nil, err
 	}
 
-	s := &Store{client: client, bucket: bucket}
+	s := &Store{client: client, bucket: bucket, eraseVersions: c.EraseVersions}
 	if prefix != "" {
 		s.prefix = prefix + "/"
 	}
@@ -120,20 +144,29 @@ func New(c Config) (*Store, error) {
 }
 
 // Check returns an error unless it can write, read, list and delete an object. If the previous Check succeeded, it only
-// lists, so that periodic checks cost one request and add no versions to the bucket.
+// lists, so that periodic checks cost one request and add no versions to the bucket. It also updates Retention.
 func (s *Store) Check(ctx context.Context) error {
+	// Only a probe shows that a store has begun to allow the deletion of versions.
+	retained := s.retention.Load()
+	retentionIsOld := s.eraseVersions && retained != nil && time.Since(retained.found) >= retentionInterval
+
 	check := s.probe
-	if s.probed.Load() {
+	if s.probed.Load() && !retentionIsOld {
 		check = s.listProbes
 	}
 	err := check(ctx)
 	s.probed.Store(err == nil)
+	if err == nil {
+		s.checkLifecycle(ctx)
+	}
+
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("%s at %s is not usable: it does not respond in time; check the endpoint and the network",
 			s.URL(), s.client.EndpointURL().Host)
 	}
 	if err != nil {
-		const advice = "check that the bucket exists, and the endpoint, region and credentials"
+		const advice = "check that the bucket exists, and the endpoint, region and credentials. " +
+			"If the store needs the bucket in the host name, write the endpoint as https://{bucket}.HOST"
 		return fmt.Errorf("%s at %s is not usable: %w; %s", s.URL(), s.client.EndpointURL().Host, err, advice)
 	}
 	return nil
@@ -142,7 +175,7 @@ func (s *Store) Check(ctx context.Context) error {
 const probePrefix = "probe-"
 
 func (s *Store) listProbes(ctx context.Context) error {
-	for _, err := range s.List(ctx, probePrefix) {
+	for _, err := range s.list(ctx, probePrefix, false) {
 		if err != nil {
 			return err
 		}
@@ -156,6 +189,9 @@ func (s *Store) probe(ctx context.Context) error {
 		return errors.New("there is no such bucket")
 	}
 
+	s.askVersioning(ctx)
+	retained := s.retention.Load()
+
 	key := probePrefix + rand.Text()
 	if err := s.Put(ctx, key, strings.NewReader(key), int64(len(key))); err != nil {
 		return fmt.Errorf("write an object: %w", err)
@@ -164,7 +200,7 @@ func (s *Store) probe(ctx context.Context) error {
 	var content bytes.Buffer
 	err := s.Get(ctx, key, &content)
 	listed := false
-	for _, listErr := range s.List(ctx, key) {
+	for _, listErr := range s.list(ctx, key, false) {
 		listed = true
 		if err == nil {
 			err = listErr
@@ -174,8 +210,14 @@ func (s *Store) probe(ctx context.Context) error {
 		err = errors.New("an object that was just written is missing or differs")
 	}
 
-	// The object is deleted even if a check has failed.
-	if err = errors.Join(err, s.Delete(ctx, key)); err != nil {
+	// The object is deleted even if a check has failed. A store that keeps its version is usable nonetheless.
+	deleteErr := s.Delete(ctx, key)
+	if errors.Is(deleteErr, blob.ErrRetained) {
+		deleteErr = nil
+	} else if deleteErr == nil && s.eraseVersions {
+		s.retention.CompareAndSwap(retained, nil)
+	}
+	if err = errors.Join(err, deleteErr); err != nil {
 		return fmt.Errorf("read, list and delete an object: %w", err)
 	}
 	return nil
@@ -323,22 +365,31 @@ func (s *Store) Open(ctx context.Context, key string) (io.ReadSeekCloser, error)
 	return object, nil
 }
 
-// Delete deletes an object, if it exists.
-func (s *Store) Delete(ctx context.Context, key string) error {
-	return s.client.RemoveObject(ctx, s.bucket, s.prefix+key, minio.RemoveObjectOptions{})
-}
-
 // List yields the keys that have the prefix, in any order. It ends with an error unless it has yielded all of them.
+// With Config.EraseVersions it also yields the keys of old versions, so a key may occur more than once.
 func (s *Store) List(ctx context.Context, prefix string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		opts := minio.ListObjectsOptions{Prefix: s.prefix + prefix, Recursive: true}
+		for object, err := range s.list(ctx, prefix, false) {
+			if !yield(object.Key, err) || err != nil {
+				return
+			}
+		}
+		s.hiddenKeys(ctx, prefix)(yield)
+	}
+}
+
+// list yields the objects, or the versions, whose keys have the prefix. It ends with an error unless it is complete.
+func (s *Store) list(ctx context.Context, prefix string, versions bool) iter.Seq2[minio.ObjectInfo, error] {
+	return func(yield func(minio.ObjectInfo, error) bool) {
+		opts := minio.ListObjectsOptions{Prefix: s.prefix + prefix, Recursive: true, WithVersions: versions}
 		for object := range s.client.ListObjectsIter(ctx, s.bucket, opts) {
-			if !yield(strings.TrimPrefix(object.Key, s.prefix), object.Err) || object.Err != nil {
+			object.Key = strings.TrimPrefix(object.Key, s.prefix)
+			if !yield(object, object.Err) || object.Err != nil {
 				return
 			}
 		}
 		if err := ctx.Err(); err != nil { // the library stops between two pages without an error
-			yield("", err)
+			yield(minio.ObjectInfo{}, err)
 		}
 	}
 }

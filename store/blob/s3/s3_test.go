@@ -210,3 +210,28 @@ func TestFailuresAreClassified(t *testing.T) {
 		}
 	}
 }
+
+// Some stores accept only virtual-hosted-style requests; see "Set endpoints" in the documentation of CoreWeave.
+func TestBucketInTheHostName(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "id")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	for endpoint, want := range map[string]string{
+		"https://s3.example.org":               "s3.example.org/photos/key",
+		"https://{bucket}.s3.example.org":      "photos.s3.example.org/key",
+		"http://{bucket}.s3.example.org:9000/": "photos.s3.example.org:9000/key",
+	} {
+		s, err := New(Config{URL: "s3://photos", Endpoint: endpoint, Region: "r"})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		// Presigning builds a request as all methods do, and sends nothing.
+		u, err := s.client.PresignedGetObject(t.Context(), s.bucket, "key", time.Minute, nil)
+		if err != nil || u.Host+u.Path != want || s.URL() != "s3://photos" {
+			t.Errorf("%s: a request goes to %v: %v", endpoint, u, err)
+		}
+	}
+	if (Config{URL: "s3://photos", Endpoint: "https://s3.{bucket}.example.org"}).Validate() == nil {
+		t.Error("the bucket is accepted inside the host name")
+	}
+}

@@ -27,3 +27,20 @@ func TestTilePlaceholders(t *testing.T) {
 		}
 	}
 }
+
+func TestOpenStreetMapNeedsHTTPS(t *testing.T) {
+	for origin, want := range map[string]int{
+		"http://tile.openstreetmap.org":     1,
+		"http://{s}.tile.openstreetmap.org": 1,
+		"https://tile.openstreetmap.org":    0,
+		"http://tiles.school.example":       0,
+	} {
+		doc, err := document.ParseYAML([]byte("{id: h, map: {tiles: '" + origin + "/{z}/{x}/{y}.png'}}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := Warnings(t.Context(), doc); len(got) != want {
+			t.Errorf("%s: got %v", origin, got)
+		}
+	}
+}

@@ -15,7 +15,7 @@ export type Bucket = Record<keyof typeof BUCKET_FORMS, string>;
 
 /** The valid values. Like the link, none may contain a quote or a line break. */
 const BUCKET_FORMS = {
-  endpoint: /^(https:\/\/)?[\w-]+(\.[\w-]+)+(:\d+)?\/?$/,
+  endpoint: /^(https:\/\/)?(\{bucket\}\.)?[\w-]+(\.[\w-]+)+(:\d+)?\/?$/,
   name: /^[a-z\d][a-z\d.-]{1,61}[a-z\d]$/,
   accessKey: /^[!#-&(-~]+$/,
   secretKey: /^[!#-&(-~]+$/,
