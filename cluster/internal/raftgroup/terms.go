@@ -79,14 +79,23 @@ func (t Terms) with(s Span) Terms {
 	}
 }
 
-// extend returns the summary t, extended by the newest snapshot and by the log's later entries up to the index to. It
-// stops early at an entry that has been deleted meanwhile.
+// extend returns the summary t, extended by the newest snapshot and by the log's entries up to the index to.
 func (g *Group) extend(t Terms, to uint64) Terms {
-	if s := g.LastSnapshot(); s != nil {
+	if s := g.LastSnapshot(); s != nil && s.Index > t.newest().Last {
+		// A snapshot does not say when its term was elected, which alone distinguishes two leaders of one term. So read
+		// the entries that it covers, if the log still has them. They are committed if the log has the snapshot's last.
+		if first, err := g.log.FirstIndex(); err == nil && g.log.termOf(s.Index) == s.Term {
+			t = g.withEntries(t, max(first, t.newest().Last+1), s.Index)
+		}
 		t = t.with(Span{Term: s.Term, First: s.Index, Last: s.Index})
 	}
+	return g.withEntries(t, t.newest().Last+1, to)
+}
 
-	for next := t.newest().Last + 1; next <= to; {
+// withEntries returns the summary t, extended by the log's entries in a range of indexes. It stops early at an entry
+// that has been deleted meanwhile.
+func (g *Group) withEntries(t Terms, from, to uint64) Terms {
+	for next := from; next <= to; {
 		var first raft.Log
 		if g.log.GetLog(next, &first) != nil {
 			break

@@ -1,6 +1,9 @@
 package raftgroup
 
-import "testing"
+import (
+	"testing"
+	"testing/synctest"
+)
 
 func TestTermsConflict(t *testing.T) {
 	own := Terms{{Term: 2, First: 2, Last: 10, Elected: 200}, {Term: 4, First: 11, Last: 20, Elected: 400}}
@@ -34,4 +37,30 @@ func TestTermsAreBounded(t *testing.T) {
 	if len(terms) != maxSpans || terms.newest().Term != 2*maxSpans {
 		t.Errorf("the summary is %v", terms)
 	}
+}
+
+// TestTermsAfterCrashBehindSnapshot restarts a replica that took a snapshot after its summary was last saved. Without
+// the time of the election, a second leader of the same term would go unnoticed.
+func TestTermsAfterCrashBehindSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, m := newWorld(), newMember(0)
+		w.start(t, m)
+		if err := m.group.Bootstrap(); err != nil {
+			t.Fatal(err)
+		}
+		until(t, func() bool { _, _, err := m.group.Propose(number(1)); return err == nil })
+		if err := m.group.Snapshot(); err != nil {
+			t.Fatal(err)
+		}
+		twin := m.group.CommittedTerms().newest()
+		twin.Elected++
+		closeAll(t, []*member{m})
+
+		w.start(t, m)
+		defer m.group.Close()
+
+		if terms := m.group.CommittedTerms(); !terms.Conflicts(Terms{twin}) {
+			t.Errorf("%v does not conflict with %v", terms, twin)
+		}
+	})
 }
