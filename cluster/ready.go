@@ -145,6 +145,14 @@ func (n *Node) checkReplicas(controllerDown bool) Check {
 		return check("replicas", false, `all data of this node is corrupt or lost: see "cairn partitions recover --help"`)
 	}
 
+	// A replay ends by itself, so it counts whatever the controller knows of quorums and targets.
+	for _, r := range n.replicas.All() {
+		if g := r.Raft(); g.Replaying() {
+			return check("replicas", false,
+				fmt.Sprintf("partition %d is replaying its log, at entry %d of %d", r.ID(), g.Applied(), g.Last()))
+		}
+	}
+
 	lagging := n.laggingReplicas(retained)
 	detail := fmt.Sprintf("%d replicas have not caught up or have no contact with a leader", lagging)
 	return check("replicas", lagging == 0 || controllerDown, detail)

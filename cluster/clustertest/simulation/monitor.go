@@ -21,6 +21,7 @@ import (
 //  4. A running node has every replica that is a voter in a committed configuration, unless an old image has
 //     replaced its disk since.
 //  5. No change of a configuration removes the majority of live voters.
+//  6. A restarted node is not ready while a replica that knows a leader has applied less than before the restart.
 type monitor struct {
 	*sim
 
@@ -68,6 +69,12 @@ func (c *monitor) NodeAt(i int) *Node {
 // CheckInvariants checks the invariants at an interval until ctx ends. A violation fails the test.
 func (c *monitor) CheckInvariants(ctx context.Context, interval time.Duration) {
 	c.interval = interval
+
+	// A readiness check writes to the disk, which may be slow, so it must not delay the other checks.
+	var readiness sync.WaitGroup
+	defer readiness.Wait()
+	readiness.Go(func() { c.checkReadiness(ctx) })
+
 	for ctx.Err() == nil {
 		for _, i := range c.Running() {
 			if n := c.NodeAt(i); n != nil {

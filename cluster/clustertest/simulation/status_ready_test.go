@@ -9,8 +9,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/replica"
+	"cairn/fsm/partition"
 )
 
 // unready returns the names of a node's failing checks.
@@ -88,6 +90,79 @@ func TestReadyWhenCaughtUp(t *testing.T) {
 		})
 		if !lagged {
 			t.Error("vacuous test: the node never lagged")
+		}
+	})
+}
+
+// TestReadyAfterReplay restarts all nodes with machines that apply slowly. No replica then knows a commit index.
+func TestReadyAfterReplay(t *testing.T) {
+	for _, nodes := range []int{1, 3} {
+		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newSimOf(t, nodes, 1)
+				defer s.close()
+				s.whole(nodes)
+				h := s.create(1)
+				for i := range replica.MaxLag / 2 {
+					if _, err := s.submit(0, h, team(0), "free", "no", fmt.Sprint(i)); err != nil {
+						t.Fatal(err)
+					}
+				}
+				time.Sleep(time.Second) // the followers receive the last entry
+				applied := s.live(0).Replicas.Get(0).Raft().Applied()
+
+				s.stopNodes()
+				s.tune = func(_ *simNode, c *cluster.Config) {
+					c.Events.Applied = func(_ []byte, result any) {
+						if _, ok := result.([]partition.Result); ok {
+							time.Sleep(500 * time.Millisecond)
+						}
+					}
+				}
+				startAll(s)
+
+				s.until("all nodes are ready", func() bool {
+					ready := 0
+					for i := range nodes {
+						if len(unready(s.live(i))) > 0 {
+							continue
+						}
+						ready++
+						if now := s.live(i).Replicas.Get(0).Raft().Applied(); now < applied {
+							t.Fatalf("node %d is ready at entry %d of %d", i, now, applied)
+						}
+					}
+					return ready == nodes
+				})
+			})
+		})
+	}
+}
+
+// TestReadyAfterRestartWithLostPartition restarts a node with a replica that can never replay its log.
+func TestReadyAfterRestartWithLostPartition(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 6, 20)
+		defer s.close()
+		s.whole(3)
+		time.Sleep(30 * time.Second)
+		var holders []int
+		for i := range 6 {
+			if s.live(i).Replicas.Get(0) != nil {
+				holders = append(holders, i)
+			}
+		}
+
+		s.crash(holders[0])
+		s.crash(holders[1])
+		time.Sleep(time.Minute)
+		survivor := holders[2]
+		s.crash(survivor)
+		s.start(survivor)
+
+		s.until("the node is ready", func() bool { return len(unready(s.nodes[survivor].node)) == 0 })
+		if s.nodes[survivor].node.Replicas.Get(0).Raft().Replayed() {
+			t.Error("vacuous test: the replica has replayed its log")
 		}
 	})
 }

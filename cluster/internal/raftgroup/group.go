@@ -45,6 +45,11 @@ type Group struct {
 	terms        Terms         // see CommittedTerms
 	rejectedTerm atomic.Uint64 // of the last leader whose rejection checkLog has logged
 
+	// The log at Open; see Replayed.
+	lastAtOpen     uint64
+	lastTermAtOpen uint64
+	replayed       atomic.Bool
+
 	// Lifetime.
 	openedAt  time.Time
 	cancel    context.CancelFunc
@@ -92,6 +97,8 @@ func Open(c Config) (*Group, error) {
 	g.raft = r
 	g.opened.Store(r)
 	g.loadTerms()
+	g.lastAtOpen = g.Last()
+	g.lastTermAtOpen = g.termAt(g.lastAtOpen)
 
 	ctx, cancel := context.WithCancel(context.Background())
 	g.cancel = cancel
@@ -359,15 +366,6 @@ func (g *Group) sinceQuorumContact() (age time.Duration, ok bool) {
 	slices.SortFunc(sent, time.Time.Compare)
 	last := sent[(len(sent)-1)/2]
 	return now.Sub(last), !last.IsZero()
-}
-
-// ApplyLag returns the number of entries that a follower knows to be committed but has not applied yet. ok is false
-// until a leader has sent its commit index. On the leader, the lag is always 0.
-func (g *Group) ApplyLag() (entries uint64, ok bool) {
-	if g.Leads() {
-		return 0, true
-	}
-	return g.trans.progress.applyLag(g.effectiveApplied())
 }
 
 // Peer returns this leader's view of a follower in the current term.

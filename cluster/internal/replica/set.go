@@ -228,9 +228,10 @@ func (s *Set) Heartbeat(m *heartbeat.Message) {
 
 // Ready reports whether this node's replica of a partition lets the node count as ready.
 //
-// A replica is established once it runs with the name and the role that target gives it. It is then ready if it has had
-// contact with a leader within maxSilence, and has at most MaxLag committed entries left to apply. A replica that is
-// still being added counts as ready, unless the node had a replica of that partition at startup.
+// A replica is established once it runs with the name and the role that target gives it. It is then ready if it has
+// replayed its log, has had contact with a leader within maxSilence, and has at most MaxLag committed entries left to
+// apply. A replica that is still being added counts as ready, unless the node had a replica of that partition at
+// startup.
 func (s *Set) Ready(p fsm.PartitionID, target table.TargetReplica, maxSilence time.Duration) bool {
 	r := s.Get(p)
 	established := r != nil && r.group.Replica() == target.Replica && hasRole(r.group, target)
@@ -246,7 +247,7 @@ func (s *Set) Ready(p fsm.PartitionID, target table.TargetReplica, maxSilence ti
 		return !recovering
 	}
 	lag, ok := r.group.ApplyLag()
-	return time.Since(r.group.LastContact()) <= maxSilence && ok && lag <= MaxLag
+	return r.group.Replayed() && time.Since(r.group.LastContact()) <= maxSilence && ok && lag <= MaxLag
 }
 
 func hasRole(g *raftgroup.Group, target table.TargetReplica) bool {
