@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"cairn/httpapi/cli"
+	"cairn/httpapi/cli/hangup"
 )
 
 // docs holds the example hunts and the help. They are embedded here because go:embed cannot name a file above its
@@ -39,7 +40,7 @@ func main() {
 	})
 
 	// The first Ctrl-C, SIGTERM or hangup cancels ctx, which asks the command to shut down in order.
-	ctx, stop := signal.NotifyContext(untilHangup(app.Reload), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(hangup.Until(app.Reload), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, func() {
 		// Ctrl-C also terminates the reader of a pipe, such as tee. The next write to that pipe raises
 		// SIGPIPE, which would kill this process before it has shut down.
@@ -50,29 +51,4 @@ func main() {
 	})
 
 	os.Exit(app.Run(ctx, os.Args[1:]))
-}
-
-// untilHangup returns a context that is canceled when a SIGHUP asks the process to stop.
-//
-// By convention SIGHUP means either "reload the configuration" or "the terminal has closed". So each one is
-// first passed to reload, which returns true if the running command has handled it. Otherwise the context
-// is canceled, unless the process was started with the signal ignored, as by nohup.
-func untilHangup(reload func() bool) context.Context {
-	ignored := signal.Ignored(syscall.SIGHUP) // read first: Notify stops ignoring the signal
-	ctx, cancel := context.WithCancel(context.Background())
-
-	// When a terminal closes, both the shell and the kernel may send the signal. The handler is never
-	// removed, because the second signal would then kill the process during its shutdown.
-	hangup := make(chan os.Signal, 1)
-	signal.Notify(hangup, syscall.SIGHUP)
-	go func() {
-		defer cancel()
-		for range hangup {
-			if !reload() && !ignored {
-				return
-			}
-		}
-	}()
-
-	return ctx
 }

@@ -24,7 +24,7 @@ import (
 	"io/fs"
 	"runtime/debug"
 	"strings"
-	"sync/atomic"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -65,8 +65,12 @@ type Config struct {
 
 // CLI runs command lines.
 type CLI struct {
-	cfg    Config
-	reload atomic.Pointer[func() bool] // set by a running node
+	cfg         Config
+	hadTerminal bool // Stderr was a terminal at the start
+
+	reload     func() bool   // reloads the running node; nil if the command runs none
+	reloadSet  chan struct{} // closed once reload is final
+	reloadOnce sync.Once
 }
 
 // New returns a CLI, with defaults for the unset fields of cfg.
@@ -83,16 +87,18 @@ func New(cfg Config) *CLI {
 	if cfg.KeyToken == nil {
 		cfg.KeyToken = server.KeyToken
 	}
-	return &CLI{cfg: cfg}
+	return &CLI{cfg: cfg, hadTerminal: term.IsTerminal(cfg.Stderr), reloadSet: make(chan struct{})}
 }
 
 // Run executes one command line (without the program's name) and returns the
 // exit code. It prints the error, if any, on stderr.
 func (c *CLI) Run(ctx context.Context, args []string) int {
 	if len(args) > 0 && args[0] == worker.Flag {
+		c.setReload(nil)
 		return worker.Main(args[1:])
 	}
 	if c.wantsDesktop(args) {
+		c.setReload(nil)
 		return c.runDesktop(ctx, args)
 	}
 
@@ -110,6 +116,9 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 	}
 
 	root := c.root(a)
+	if cmd, _, err := root.Find(args); err != nil || !runsNode(cmd) {
+		c.setReload(nil)
+	}
 	entered := watchEntry(root)
 	root.SetArgs(command.ProtectLastArgument(root, args))
 	cmd, err := root.ExecuteContextC(ctx)

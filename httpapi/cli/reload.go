@@ -52,9 +52,24 @@ func (l *logLevel) Set(name string) error {
 
 // Reload makes the node that c is running read its settings again. It reports false if c runs no node,
 // or if the node's terminal has closed; SIGHUP then has its usual meaning, and should end the command.
+//
+// It blocks until Run knows which command it runs, and until a node has read its settings for the first time.
 func (c *CLI) Reload() bool {
-	reload := c.reload.Load()
-	return reload != nil && (*reload)()
+	<-c.reloadSet
+	return c.reload != nil && c.reload()
+}
+
+// setReload sets what Reload does, and unblocks it. Only the first call has an effect.
+func (c *CLI) setReload(reload func() bool) {
+	c.reloadOnce.Do(func() {
+		c.reload = reload
+		close(c.reloadSet)
+	})
+}
+
+// runsNode reports whether cmd calls runNode, unless it fails before.
+func runsNode(cmd *cobra.Command) bool {
+	return cmd.Parent() == cmd.Root() && (cmd.Name() == "serve" || cmd.Name() == "join")
 }
 
 // runNode runs the node of cmd, with reloads enabled.
@@ -64,10 +79,9 @@ func (c *CLI) runNode(a *command.App, cmd *cobra.Command, cfg ServeConfig) error
 
 	reloads := make(chan server.Config)
 	cfg.Reload = reloads
-	hadTerminal := term.IsTerminal(a.Stderr)
 	reload := func() bool {
 		// A closing terminal also sends SIGHUP. A node that runs in it should then stop, like any other command.
-		if hadTerminal && !term.IsTerminal(a.Stderr) {
+		if c.hadTerminal && !term.IsTerminal(a.Stderr) {
 			return false
 		}
 
@@ -87,7 +101,7 @@ func (c *CLI) runNode(a *command.App, cmd *cobra.Command, cfg ServeConfig) error
 		}
 		return true
 	}
-	c.reload.Store(&reload)
+	c.setReload(reload)
 
 	err := c.cfg.Serve(ctx, cfg)
 	if err != nil && cfg.LogFormat == server.LogJSON {
