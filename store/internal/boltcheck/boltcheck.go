@@ -6,7 +6,7 @@
 // opens it. File reads it page by page and checks every bound, so that bbolt can safely traverse a
 // file that passes.
 //
-// Layout (bbolt v1.5.0, internal/common: meta.go, page.go, bucket.go; integers are little-endian,
+// Layout (bbolt v1.5.1, internal/common: meta.go, page.go, bucket.go; integers are little-endian,
 // as on all supported platforms):
 //
 //	page     id u64, flags u16, count u16, overflow u32, then elements
