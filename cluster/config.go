@@ -98,6 +98,8 @@ type Config struct {
 	// CPU returns the cores that the node has used since the last call, and the number that it may use. The default
 	// measures the process, which is wrong if a test runs several nodes in it.
 	CPU func() (used float64, cores int)
+	// CPUQuota is the cores that a cgroup allows the node, or 0 for no limit. It may be a fraction, unlike GOMAXPROCS.
+	CPUQuota float64
 	// Phase shifts periodic work, see clock.Next. It is for tests with several nodes in one process.
 	Phase time.Duration
 	// Logger must not block, see LogSink. Nil disables logging.

@@ -184,7 +184,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	n.restarted = !n.id.Bootstrapping
 	n.conf.Name = n.id.Name
 	n.conf.Zone = n.id.Zone
-	n.log = n.log.With("node", n.conf.Name)
+	n.log = slog.New(namingHandler{n.log.Handler(), n.memberName}).With("node", n.conf.Name)
 
 	if err := n.build(); err != nil {
 		return err

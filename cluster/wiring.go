@@ -235,6 +235,7 @@ func (n *Node) buildControlPlane() {
 		Source:        n.replicas,
 		History:       n.history,
 		CPU:           n.conf.CPU,
+		CPUQuota:      n.conf.CPUQuota,
 		Bar:           n.leadership.Bar,
 		Stores:        n.storeResults,
 		Warnings:      n.warnings,

@@ -31,11 +31,12 @@ const (
 
 // Values of PartitionView.State.
 const (
-	PartitionOK         = "ok"
-	PartitionSplitting  = "splitting"   // part of a split that is due or in progress
-	PartitionRepairing  = "repairing"   // electing a leader or moving replicas
-	PartitionDegraded   = "degraded"    // a target replica is on a node that is not running
-	PartitionQuorumLost = "quorum_lost" // no leader can be elected
+	PartitionOK          = "ok"
+	PartitionSplitting   = "splitting"   // part of a split that is due or in progress
+	PartitionRebalancing = "rebalancing" // adding or moving replicas, although it has lost none
+	PartitionRepairing   = "repairing"   // electing a leader, or making up for a replica that is lost or behind
+	PartitionDegraded    = "degraded"    // a target replica is on a node that is not running
+	PartitionQuorumLost  = "quorum_lost" // no leader can be elected
 )
 
 // View is the controller's state combined with the nodes' heartbeats.
@@ -154,15 +155,23 @@ func (v *View) fill(conf raftgroup.Configuration, heartbeats heartbeat.Table, up
 
 		// Nothing is being repaired while the table still assigns a replica to a node that is down.
 		notRunning := func(t table.TargetReplica) bool { return !running[t.Replica.Node] }
-		if p.State == PartitionRepairing && slices.ContainsFunc(row.Target, notRunning) {
+		isChanging := p.State == PartitionRepairing || p.State == PartitionRebalancing
+		if isChanging && slices.ContainsFunc(row.Target, notRunning) {
 			p.State = PartitionDegraded
 		}
 
 		p.inSplit = splitting[row.ID]
-		if p.inSplit && (p.State == PartitionOK || p.State == PartitionRepairing) {
+		if p.inSplit && p.State != PartitionDegraded && p.State != PartitionQuorumLost {
 			p.State = PartitionSplitting
 		}
 		v.Partitions = append(v.Partitions, p)
+	}
+
+	// The last heartbeat of a silent node still lists the replicas that other nodes have taken over.
+	for i, n := range v.Nodes {
+		if !heartbeats[n.ID].Fresh() {
+			v.Nodes[i].Replicas = v.replicasOn(n.ID)
+		}
 	}
 
 	if v.Local != nil {
@@ -174,6 +183,16 @@ func (v *View) fill(conf raftgroup.Configuration, heartbeats heartbeat.Table, up
 	for _, due := range placement.Splits(heartbeats.SplitView(v.State)) {
 		v.Partitions[due.Partition].State = PartitionSplitting
 	}
+}
+
+// replicasOn counts the partitions that have a member on a node.
+func (v *View) replicasOn(node fsm.NodeID) (count int) {
+	for _, p := range v.Partitions {
+		if slices.ContainsFunc(p.Members, func(m MemberView) bool { return m.Node == node }) {
+			count++
+		}
+	}
+	return count
 }
 
 func (v NodeView) running() bool { return v.Status == StatusAlive || v.Status == StatusDraining }
@@ -223,15 +242,19 @@ func viewNode(m table.Member, h heartbeat.Received) NodeView {
 		Slow:         h.Unfit,
 		HasHeartbeat: h.Message.Node != "",
 		Age:          h.Age,
-		CPU:          h.Message.CPU,
-		Queue:        h.Message.Queue,
-		Wait:         h.Message.Wait,
 		Replicas:     len(h.Message.Replicas),
 		Free:         h.Message.Free,
 		Space:        h.Message.Space,
 	}
+	if !h.Fresh() { // a silent node has no known load, and has been replaced as the leader
+		return v
+	}
+
+	v.CPU = h.Message.CPU
+	v.Queue = h.Message.Queue
+	v.Wait = h.Message.Wait
 	for _, r := range h.Message.Replicas {
-		if r.Leads && h.Fresh() { // a silent node has been replaced as the leader
+		if r.Leads {
 			v.Leading++
 			v.Rate += r.Operations()
 		}
@@ -291,8 +314,27 @@ func viewPartition(row table.Partition, heartbeats heartbeat.Table, up map[fsm.N
 		}
 	} else if caughtUp && leader.Converged(row.Target) {
 		v.State = PartitionOK
+	} else if hasLostNoVoter(row, leader.Members) {
+		v.State = PartitionRebalancing
 	}
 
 	slices.SortFunc(v.Members, func(a, b MemberView) int { return cmp.Compare(a.Node, b.Node) })
 	return v
+}
+
+// hasLostNoVoter reports whether a partition that is changing its members tolerates as many failures as before.
+func hasLostNoVoter(row table.Partition, members []heartbeat.Member) bool {
+	voters := 0
+	for _, m := range members {
+		if m.Voter && !m.CaughtUp {
+			return false
+		}
+		if m.Voter {
+			voters++
+		}
+	}
+
+	// A partition begins with one voter. It also has only one after an unsafe recovery, which is a repair.
+	isGrowing := voters == 1 && row.Base == 0
+	return isGrowing || voters >= len(heartbeat.TargetVoters(row))
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -29,6 +30,7 @@ func (s *Service) diagnose(v *View, heartbeats heartbeat.Table) {
 	}
 	v.checkQuorums()
 	v.checkDisks(heartbeats)
+	v.checkCPU(heartbeats)
 	v.checkNodes(heartbeats)
 	v.checkReplicas(heartbeats)
 	v.checkStores(heartbeats)
@@ -80,12 +82,68 @@ func (v *View) checkQuorums() {
 	if lost > 0 {
 		v.warn(condition.QuorumLost, "The quorum of %d of %d partitions is lost.", lost, len(v.Partitions))
 	} else if members > 1 && v.FailureTolerance() == 0 { // a single server is a choice, and no fault
-		v.warn(condition.NoRedundancy, "There is no redundancy: the failure of one more node can stop teams.")
+		v.warn(condition.NoRedundancy, "There is no redundancy: the failure of one more node can stop teams. %s",
+			v.redundancyRemedy(members))
 	}
 	if len(down) > 0 {
 		v.warn(condition.NodeDown, "No heartbeats come from %s. Replicas are rebuilt after --reassign-after, or "+
 			"%.0f minutes for a drained node, if another node can take them.",
 			joinWords(down), placement.RebootGrace.Minutes())
+	}
+}
+
+// redundancyRemedy says what restores the redundancy of a cluster with that many members.
+func (v *View) redundancyRemedy(members int) string {
+	var stopped []string
+	for _, n := range v.Nodes {
+		if n.Status != StatusLeft && !n.running() {
+			stopped = append(stopped, n.Name)
+		}
+	}
+
+	switch {
+	case members < table.DefaultReplicas:
+		return `Add a third node ("cairn join --help").`
+	case len(stopped) > 0:
+		return "Start " + joinWords(stopped) + "."
+	}
+	return "That ends once the replicas have caught up."
+}
+
+// maxCPUShare is the share of its cores that a cluster can use before requests queue.
+const maxCPUShare = 0.9
+
+// checkCPU warns if the running nodes could not bear their lasting load without the largest of them. A single node
+// cannot be lost in any case, so its load is compared with its own cores.
+func (v *View) checkCPU(heartbeats heartbeat.Table) {
+	var used, capacity, largest float64
+	nodes := 0
+	for _, n := range v.Nodes {
+		h := heartbeats[n.ID]
+		if !n.running() || !h.Fresh() {
+			continue
+		}
+		nodes++
+		cores := cmp.Or(h.Message.Capacity, float64(h.Message.Cores)) // version 2.1.0 sends only Cores
+		used += h.Message.SustainedCPU
+		capacity += cores
+		largest = max(largest, cores)
+	}
+
+	// Right after an election, the controller's leader lacks the heartbeats of nodes whose cores would count.
+	isUnknown := func(n NodeView) bool { return n.Status == StatusSuspect }
+	if v.Local != nil || slices.ContainsFunc(v.Nodes, isUnknown) {
+		return
+	}
+
+	minutes := heartbeat.SustainedWindow.Minutes()
+	switch remaining := capacity - largest; {
+	case nodes == 1 && used > maxCPUShare*capacity:
+		v.warn(condition.NoSpareCPU, "The node has used %.1f of its %.1f cores for %.0f minutes.",
+			used, capacity, minutes)
+	case nodes > 1 && used > maxCPUShare*remaining:
+		v.warn(condition.NoSpareCPU, "The nodes have used %.1f of their %.1f cores for %.0f minutes. The loss of a "+
+			"node can leave %.1f, and overload the others.", used, capacity, minutes, remaining)
 	}
 }
 

@@ -21,7 +21,7 @@ var (
 	NodeDown = declare("node_down", SeverityWarning, "CairnMemberDown", "A node is down",
 		"Start or replace the nodes that are down.")
 	NoRedundancy = declare("no_redundancy", SeverityWarning, "CairnNoRedundancy", "One failure can stop the cluster",
-		`Stop no node now. Start any nodes that are down, or add a third node ("cairn join --help").`)
+		"Stop no node now.")
 	ReplicasUnmet = declare("replicas_unmet", SeverityWarning, "CairnReplicasUnmet",
 		"The number of replicas is not as configured",
 		"Give all nodes the same --replicas, and run at least that many.")
@@ -45,6 +45,8 @@ var (
 		diskAdvice)
 	MemoryLow = declare("memory_low", SeverityWarning, "CairnMemoryLow", "Memory is low",
 		"Add memory, or add nodes.")
+	NoSpareCPU = declare("no_spare_cpu", SeverityWarning, "CairnNoSpareCPU", "There is no CPU to spare",
+		"Add nodes, or give the nodes more cores.")
 	ClockOff = declare("clock_off", SeverityWarning, "CairnClockOff", "The nodes’ clocks differ",
 		"Check the time synchronization.")
 	ClockBehind = declare("clock_behind", SeverityWarning, "CairnClockBehind", "The server’s clock is behind",

@@ -291,7 +291,7 @@ type Disk struct {
 	State     string `json:"state" enum:"ok,low,full"` // low stops uploads, and full stops other writes too
 }
 
-// Load is a node's load as of its last heartbeat.
+// Load is a node's load as of its last heartbeat. A node that has become silent has no load but its replicas.
 type Load struct {
 	Replicas   int     `json:"replicas"`              // the partitions that it stores
 	Leading    int     `json:"leading"`               // the partitions that it leads
@@ -326,16 +326,16 @@ type Nodes struct {
 
 // Partition is a partition with its actual (Replicas) and desired (Target) replicas.
 type Partition struct {
-	ID        fsm.PartitionID `json:"id"`                                                       // the partition's number
-	Slots     [2]fsm.Slot     `json:"slots"`                                                    // its first and last slot
-	Epoch     uint64          `json:"epoch"`                                                    // increases when its slots or desired replicas change
-	Leader    fsm.NodeID      `json:"leader,omitempty"`                                         // the id of the node that leads it; absent if none does
-	Preferred fsm.NodeID      `json:"preferred"`                                                // the id of the node that should lead it
-	State     string          `json:"state" enum:"ok,splitting,repairing,degraded,quorum_lost"` // without a quorum, it serves no writes
-	Replicas  []ReplicaInfo   `json:"replicas"`                                                 // its actual replicas
-	Target    []fsm.NodeID    `json:"target"`                                                   // the ids of the nodes that should have its replicas
-	Teams     int             `json:"teams"`                                                    // the number of its teams, over all hunts; 0 if it has no leader
-	Bytes     int64           `json:"bytes"`                                                    // the approximate size of their state, without uploaded files; 0 if it has no leader
+	ID        fsm.PartitionID `json:"id"`                                                                   // the partition's number
+	Slots     [2]fsm.Slot     `json:"slots"`                                                                // its first and last slot
+	Epoch     uint64          `json:"epoch"`                                                                // increases when its slots or desired replicas change
+	Leader    fsm.NodeID      `json:"leader,omitempty"`                                                     // the id of the node that leads it; absent if none does
+	Preferred fsm.NodeID      `json:"preferred"`                                                            // the id of the node that should lead it
+	State     string          `json:"state" enum:"ok,splitting,rebalancing,repairing,degraded,quorum_lost"` // without a quorum, it serves no writes
+	Replicas  []ReplicaInfo   `json:"replicas"`                                                             // its actual replicas
+	Target    []fsm.NodeID    `json:"target"`                                                               // the ids of the nodes that should have its replicas
+	Teams     int             `json:"teams"`                                                                // the number of its teams, over all hunts; 0 if it has no leader
+	Bytes     int64           `json:"bytes"`                                                                // the approximate size of their state, without uploaded files; 0 if it has no leader
 	// Rate counts writes, reads other than stale ones, and changes that are pushed to other nodes. It is the mean
 	// of about a minute, but follows a large change within seconds. It is 0 if the partition has no leader.
 	Rate int `json:"operations_per_second"`

@@ -14,14 +14,14 @@ import (
 type cgroupLimits struct {
 	// memoryHigh is the bytes beyond which the kernel slows a process down. Without swap, a node then nearly stops.
 	memoryHigh uint64
-	// cores is the CPU quota, rounded up.
-	cores int
+	// cores is the CPU quota.
+	cores float64
 }
 
 // readCgroupLimits returns the lowest limits of this process's cgroup and its ancestors, from the root of the file
-// system. A limit that is absent or unreadable is the largest value of its type.
+// system. A limit that is absent or unreadable is larger than any machine.
 func readCgroupLimits(root fs.FS) cgroupLimits {
-	limits := cgroupLimits{memoryHigh: math.MaxUint64, cores: math.MaxInt}
+	limits := cgroupLimits{memoryHigh: math.MaxUint64, cores: math.MaxInt32}
 	read := func(name string) string {
 		content, _ := fs.ReadFile(root, name) // a cgroup has only the files of its controllers
 		return string(content)
@@ -42,7 +42,7 @@ func readCgroupLimits(root fs.FS) cgroupLimits {
 		}
 		var quota, period float64
 		if _, err := fmt.Sscan(read(dir+"/cpu.max"), &quota, &period); err == nil {
-			limits.cores = min(limits.cores, int(math.Ceil(quota/period)))
+			limits.cores = min(limits.cores, quota/period)
 		}
 
 		if group == "/" {

@@ -8,7 +8,7 @@ import (
 
 // The check .ci/deploy/cgroups.sh has the same cases on a real kernel.
 func TestReadCgroupLimits(t *testing.T) {
-	none := cgroupLimits{memoryHigh: math.MaxUint64, cores: math.MaxInt}
+	none := cgroupLimits{memoryHigh: math.MaxUint64, cores: math.MaxInt32}
 	for name, tt := range map[string]struct {
 		own   string
 		files map[string]string
@@ -29,12 +29,12 @@ func TestReadCgroupLimits(t *testing.T) {
 				"a.slice/a.service/cpu.max":     "400000 50000\n",
 				"a.slice/b.service/memory.high": "0\n",
 			},
-			cgroupLimits{memoryHigh: 4096, cores: 3},
+			cgroupLimits{memoryHigh: 4096, cores: 2.5},
 		},
 		"a container": {
 			"0::/\n",
 			map[string]string{"memory.high": "4096\n", "cpu.max": "50000 100000\n"},
-			cgroupLimits{memoryHigh: 4096, cores: 1},
+			cgroupLimits{memoryHigh: 4096, cores: 0.5},
 		},
 		"outside of the namespace": {"0::/../b\n", map[string]string{"memory.high": "4096\n"}, none},
 	} {

@@ -33,7 +33,7 @@ func tuneRuntime(conf Config) (stop func()) {
 	cgroup := readCgroupLimits(os.DirFS("/"))
 	limitMemory(memlimit.FromCgroup)
 	limitMemory(memlimit.Limit(cgroup.memoryHigh))
-	limitCores(cgroup.cores)
+	limitCores(int(math.Ceil(cgroup.cores)))
 	if conf.Debug == "" {
 		disableHeapProfile()
 	}
@@ -48,6 +48,9 @@ func tuneRuntime(conf Config) (stop func()) {
 	tuner.adjust()
 	return tuner.stop
 }
+
+// cpuQuota returns the cores that the process's cgroup allows. Without a quota, that exceeds any machine.
+func cpuQuota() float64 { return readCgroupLimits(os.DirFS("/")).cores }
 
 // limitMemory lowers the runtime's memory limit to 90% of the cgroup's limit, unless GOMEMLIMIT is set.
 func limitMemory(cgroup memlimit.Provider) {

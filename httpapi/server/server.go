@@ -121,6 +121,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 		p.notify("STATUS=" + reason)
 	}
 	nodeConf.Warnings = func() []condition.Warning { return append(web.store.Warnings(), web.conns.Warnings()...) }
+	nodeConf.CPUQuota = cpuQuota()
 	nodeConf.Logger = log
 	nodeConf.Fatal = fatal
 	nodeConf.Events = metrics.Events

@@ -6,14 +6,19 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"cairn/cluster"
+	"cairn/cluster/admin"
 	"cairn/cluster/backup"
 	"cairn/cluster/condition"
+	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/rpc"
 )
 
@@ -142,5 +147,63 @@ func TestMediaSettingsWarningEnds(t *testing.T) {
 		startAll(s)
 		s.settle()
 		s.awaitCondition(condition.MediaSettingsDiffer, false)
+	})
+}
+
+// TestNoSpareCPUEnds raises the load of three nodes beyond what two of them could bear.
+func TestNoSpareCPUEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var percent atomic.Int64
+		percent.Store(70)
+		s := newSimTuned(t, 3, 1, func(_ *simNode, c *cluster.Config) {
+			c.CPU = func() (float64, int) { return float64(percent.Load()) / 100, 2 }
+			c.CPUQuota = 1
+		})
+		defer s.close()
+
+		time.Sleep(heartbeat.SustainedWindow - time.Minute)
+		if s.warns(s.controllerLeader(), condition.NoSpareCPU.Code) {
+			t.Error("a peak causes a warning")
+		}
+		time.Sleep(time.Minute)
+		s.awaitCondition(condition.NoSpareCPU, true)
+
+		percent.Store(30)
+		time.Sleep(time.Minute)
+		s.awaitCondition(condition.NoSpareCPU, false)
+	})
+}
+
+// TestWordsForDeadNode kills one of five nodes.
+func TestWordsForDeadNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var logs nodeLogs
+		s := newSimTuned(t, 5, 8, func(_ *simNode, c *cluster.Config) {
+			c.CPU = func() (float64, int) { return 0.1, 2 }
+			c.Logger = slog.New(slog.NewTextHandler(&logs, nil))
+		})
+		defer s.close()
+		s.whole(3)
+		id, name := s.live(4).ID(), s.nodes[4].name
+		dead := func() admin.NodeView {
+			nodes := s.view().Nodes
+			return nodes[slices.IndexFunc(nodes, func(n admin.NodeView) bool { return n.ID == id })]
+		}
+		s.until("the node has replicas", func() bool { return dead().Replicas > 0 })
+		s.whole(3)
+
+		s.crash(4)
+		s.awaitCondition(condition.NodeDown, true)
+
+		s.until("the log names the node", func() bool { return logs.contains("nodes_name=" + name) })
+		warnings := fmt.Sprint(s.view().Warnings)
+		if !strings.Contains(warnings, "Start "+name+".") || strings.Contains(warnings, "third") {
+			t.Errorf("the warnings are %s", warnings)
+		}
+		if n := dead(); n.CPU != 0 || n.Replicas == 0 {
+			t.Errorf("before the repair: %+v", n)
+		}
+		time.Sleep(cluster.DefaultReassignAfter)
+		s.until("the node has no replicas", func() bool { return dead().Replicas == 0 })
 	})
 }

@@ -89,6 +89,10 @@ type Message struct {
 	// RecentCPU is the mean of CPU over a few seconds, and Cores is the number of cores that the sender may use.
 	RecentCPU float64 `cbor:"230,keyasint,omitempty"`
 	Cores     int     `cbor:"231,keyasint,omitempty"`
+	// SustainedCPU is the lowest one-minute mean of CPU within the SustainedWindow, or 0 until the sender has run for
+	// that long. Capacity is Cores, or the sender's CPU quota if that is lower. Version 2.1.0 sends neither.
+	SustainedCPU float64 `cbor:"233,keyasint,omitempty"`
+	Capacity     float64 `cbor:"234,keyasint,omitempty"`
 	// History is the sender's part of the cluster's history.
 	History history.Report `cbor:"232,keyasint,omitempty"`
 	// Uptime is zero until the sender is part of a working cluster.

@@ -53,6 +53,38 @@ func (m *recentMeter) add(cpu float64, now time.Time) float64 {
 	return m.mean
 }
 
+// SustainedWindow is how long a load must last to count in Message.SustainedCPU. It is longer than the peak at the
+// start of a hunt, and than an import, a backup or a repair.
+const SustainedWindow = sustainedMinutes * time.Minute
+
+const sustainedMinutes = 5
+
+// sustainedMeter finds the CPU use that has lasted for the whole SustainedWindow.
+type sustainedMeter struct {
+	minutes [sustainedMinutes]float64 // the means of the last complete minutes, oldest first
+
+	began, at time.Time // of the current minute, and of its last sample
+	used      float64   // seconds of CPU time in the current minute
+}
+
+// add records the CPU use since the last call, and returns the lowest mean of the last complete minutes.
+func (m *sustainedMeter) add(cpu float64, now time.Time) float64 {
+	if m.began.IsZero() {
+		m.began = now
+		m.at = now
+	}
+	m.used += cpu * now.Sub(m.at).Seconds()
+	m.at = now
+
+	if span := now.Sub(m.began); span >= time.Minute {
+		copy(m.minutes[:], m.minutes[1:])
+		m.minutes[sustainedMinutes-1] = m.used / span.Seconds()
+		m.began = now
+		m.used = 0
+	}
+	return slices.Min(m.minutes[:])
+}
+
 // stallMeter measures scheduling delay as the lateness of a periodic timer.
 type stallMeter struct {
 	mu           sync.Mutex

@@ -76,3 +76,23 @@ func TestStarvationIsDetected(t *testing.T) {
 		}
 	}
 }
+
+// TestSustainedMeter has one character per minute: the cores in use.
+func TestSustainedMeter(t *testing.T) {
+	for minutes, want := range map[string]float64{
+		"4444": 0, "44444": 4, "1119111": 1, "11144445": 4, "4444441": 1, "1191919": 1,
+	} {
+		var m sustainedMeter
+		now := time.Unix(1, 0)
+		got := m.add(0, now)
+		for _, cores := range minutes {
+			for range 60 {
+				now = now.Add(time.Second)
+				got = m.add(float64(cores-'0'), now)
+			}
+		}
+		if got != want {
+			t.Errorf("%s: got %v, want %v", minutes, got, want)
+		}
+	}
+}

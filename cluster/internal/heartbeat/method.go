@@ -37,7 +37,8 @@ func (m *Message) Validate() error {
 	for _, name := range m.Damaged {
 		longestID = max(longestID, len(name.Node))
 	}
-	if err := checkLimits(longestList, longestID, m.CPU, m.Load, m.RecentCPU); err != nil {
+	err := checkLimits(longestList, longestID, m.CPU, m.Load, m.RecentCPU, m.SustainedCPU, m.Capacity)
+	if err != nil {
 		return err
 	}
 

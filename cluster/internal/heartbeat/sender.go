@@ -43,6 +43,8 @@ type Config struct {
 	SawUptimes func(map[fsm.NodeID]Uptime)
 	// CPU returns the cores that this node has used since the last call, and the number that it may use.
 	CPU func() (used float64, cores int)
+	// CPUQuota is the cores that a cgroup allows this node, or 0 for no limit.
+	CPUQuota float64
 	// Bar is called when the controller's leader finds this node unfit to lead. It must not block.
 	Bar func(reason string)
 	// MinPartitions, MaxPartitions and WantReplicas are sent with every heartbeat.
@@ -70,6 +72,7 @@ type Sender struct {
 	sending    chan struct{}
 	recentCPU  recentMeter
 	load       loadMeter
+	sustained  sustainedMeter
 	commits    int64 // the store's counters at the last heartbeat
 	commitTime time.Duration
 
@@ -161,6 +164,11 @@ func (s *Sender) measure() *Message {
 	m.Offset, m.Against = s.ClockOffset()
 	m.Load = s.load.add(m.CPU, time.Now())
 	m.RecentCPU = s.recentCPU.add(m.CPU, time.Now())
+	m.SustainedCPU = s.sustained.add(m.CPU, time.Now())
+	m.Capacity = float64(m.Cores)
+	if s.conf.CPUQuota > 0 {
+		m.Capacity = min(m.Capacity, s.conf.CPUQuota)
+	}
 
 	// The store's counters cover only finished commits, so a disk that hangs would look idle. The age of
 	// the commit in progress therefore counts too.

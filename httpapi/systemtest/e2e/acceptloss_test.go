@@ -57,7 +57,7 @@ func TestAcceptLoss(t *testing.T) {
 	eventually(t, settleWithin, "three replicas each again", func() error {
 		out := c.cli("status")
 		if strings.Contains(out.stdout, "quorum_lost") || strings.Contains(out.stdout, "repairing") ||
-			strings.Contains(out.stdout, "degraded") {
+			strings.Contains(out.stdout, "degraded") || strings.Contains(out.stdout, "rebalancing") {
 			return fmt.Errorf("%s", out.stdout)
 		}
 		return nil

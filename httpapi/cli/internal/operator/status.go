@@ -114,10 +114,10 @@ configuration; TARGET shows the desired one, if it differs.
 "*" marks the leader, "~" a non-voter, "!" a replica that is not caught up, with the entry it has applied.
 SIZE is that of the teams' state, without uploaded files.
 
-States: "ok"; "splitting" while a split is due or in progress; "repairing" while a replica
-is copied or catches up; "degraded" while a replica's node is down and no other node has
-been assigned in its place; "quorum_lost" while most voters are down, and the partition
-is unavailable.`,
+States: "ok"; "splitting" while a split is due or in progress; "rebalancing" while
+replicas are added or moved; "repairing" while a lost replica is replaced, or one catches up;
+"degraded" while a replica's node is down and no other node has been assigned in its place;
+"quorum_lost" while most voters are down, and the partition is unavailable.`,
 		Example: "  cairn partitions\n  cairn partitions --watch",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			return showStatus(ctx, a, c, watch, func(s *client.Status) command.View {
@@ -230,7 +230,7 @@ func statusText(p *term.Page, c *rest.Cluster, parts []rest.Partition) {
 		p.Printf(", no redundancy")
 	}
 	p.Printf("\npartitions  %d of %d ok", states["ok"], c.Partitions)
-	for _, state := range []string{"splitting", "repairing", "degraded", "quorum_lost"} {
+	for _, state := range []string{"splitting", "rebalancing", "repairing", "degraded", "quorum_lost"} {
 		if n := states[state]; n > 0 {
 			p.Printf(", %d %s", n, state)
 		}
@@ -343,9 +343,11 @@ func nodeTable(nodes []rest.Node) *term.Table {
 		if l := n.Load; l != nil {
 			leading = strconv.Itoa(l.Leading)
 			replicas = strconv.Itoa(l.Replicas)
+			heard = (time.Duration(l.AgeMS) * time.Millisecond).Round(100*time.Millisecond).String() + " ago"
+		}
+		if l := n.Load; l != nil && isRunning(n) {
 			queue = strconv.Itoa(l.QueueDepth)
 			cpu = fmt.Sprintf("%.0f %%", l.CPU*100)
-			heard = (time.Duration(l.AgeMS) * time.Millisecond).Round(100*time.Millisecond).String() + " ago"
 		}
 
 		state := n.State

@@ -86,7 +86,7 @@ function Status({ view, error }: { view: View; error?: Problem }) {
     .filter(({ state }) => state !== 'left')
     .sort((a, b) => byName.compare(name(a.id), name(b.id)));
   const [up, tolerance] = [nodes.filter(isUp).length, cluster.failure_tolerance];
-  const healthy = partitions.filter(({ state }) => state === 'ok' || state === 'splitting').length;
+  const healthy = partitions.filter(({ state }) => ['ok', 'splitting', 'rebalancing'].includes(state)).length;
   const lost = partitions.filter(({ state }) => state === 'quorum_lost').length;
   return (
     <>

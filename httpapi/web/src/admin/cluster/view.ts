@@ -33,6 +33,7 @@ export const nodeTones = {
 export const partitionTones = {
   ok: 'good',
   splitting: 'info',
+  rebalancing: 'info',
   repairing: 'info',
   degraded: 'warn',
   quorum_lost: 'bad',
