@@ -31,8 +31,8 @@ func (s Schedule) lacksRecipient() bool {
 	return s.To != nil && len(s.Recipients) == 0 && !s.Unencrypted
 }
 
-// checkEncryption is Schedule.CheckEncryption before each backup. It prefers the cluster's history to a listing, because
-// a destination that is in use looks new while its disk is not mounted.
+// checkEncryption is Schedule.CheckEncryption before each backup. It prefers the cluster's history to a listing,
+// because a destination that is in use looks new while its disk is not mounted.
 func (s *Service) checkEncryption(ctx context.Context) error {
 	schedule := s.conf.Schedule
 	if !s.conf.Dir.Encrypted() || s.local || !schedule.lacksRecipient() {

@@ -21,8 +21,8 @@ const maxFormerShown = 5
 // formerState has the URLs of the former destinations that had no backups at the last look.
 type formerState map[string]bool
 
-// formerDestinations returns the rows of the ledger for other destinations than this node's. It omits the members' local
-// backups, which expire by themselves.
+// formerDestinations returns the rows of the ledger for other destinations than this node's. It omits the members'
+// local backups, which expire by themselves.
 func (s *Service) formerDestinations() (rows []table.BackupDestination) {
 	schedule, st := s.conf.Schedule, s.conf.Meta.State()
 	for _, row := range st.Backups().Ledger.Destinations {

@@ -27,8 +27,8 @@ const (
 )
 
 // LocalDirectory returns the place of the local backups for an existing data directory, without creating it. That is
-// DATA.local-backups, which outlasts the deletion of DATA. If that path is not writable or is on another file system, as
-// when DATA is a volume or all that systemd lets the node write, it is DATA/local-backups.
+// DATA.local-backups, which outlasts the deletion of DATA. If that path is not writable or is on another file system,
+// as when DATA is a volume or all that systemd lets the node write, it is DATA/local-backups.
 func LocalDirectory(data string) (Directory, error) {
 	data, err := filepath.Abs(data)
 	if err != nil {
@@ -104,8 +104,8 @@ func lacksSpace(data *store.Dir, bytes uint64) bool {
 // yielding reports whether the local backups must give their space to play.
 func (s *Service) yielding() bool { return s.local && lacksSpace(s.conf.Dir, localFloor) }
 
-// makeRoom deletes the older local backups and, if that is not enough, the newest too. It deletes nothing while a backup
-// may have the last copy of something.
+// makeRoom deletes the older local backups and, if that is not enough, the newest too. It deletes nothing while a
+// backup may have the last copy of something.
 func (s *scheduler) makeRoom(ctx context.Context) {
 	if !s.freeing.ready() || s.conf.HasLostData() {
 		return
@@ -158,7 +158,7 @@ func (s *Service) expireLocal(ctx context.Context) error {
 	dir := s.conf.Schedule.Local
 	info, err := os.Stat(string(dir))
 	if err != nil {
-		return nil //nolint:nilerr // most nodes have never had the directory
+		return nil // most nodes have never had the directory
 	}
 
 	// A new destination that has never worked does not replace them.

@@ -3,9 +3,11 @@
 package simulation
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -138,5 +140,46 @@ func TestLocalBackupsEndWithSecondNode(t *testing.T) {
 		if names := manifestsIn(dir); len(names) > 0 {
 			t.Errorf("%q have outlasted the retention", names)
 		}
+	})
+}
+
+// namedBucket is a directory with the URL of a bucket.
+type namedBucket struct {
+	backup.Directory
+	url string
+}
+
+func (b namedBucket) URL() string { return b.url }
+
+// TestFormerBucket clears a former bucket. An empty bucket of the same name in another store must not count as that.
+func TestFormerBucket(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		former := namedBucket{backup.Directory(scratch(t)), "s3://bucket/former"}
+		var reached atomic.Value
+		reached.Store(namedBucket{backup.Directory(scratch(t)), former.url})
+		schedule := briefSchedule
+		schedule.OpenBucket = func(string) (backup.Destination, error) { return reached.Load().(namedBucket), nil }
+
+		s := newAccidentSim(t, 1, schedule)
+		defer func() { s.close() }()
+		s.must(os.RemoveAll(string(s.dir)))
+		s.reconfigure(former)
+		s.reconfigure(namedBucket{backup.Directory(scratch(t)), "s3://bucket/current"})
+		want := func(when string, named bool) {
+			t.Helper()
+			time.Sleep(time.Minute)
+			if s.warns(0, "backup_former") != named {
+				t.Fatalf("%s, the warnings are %v", when, s.view().Warnings)
+			}
+		}
+
+		want("in another store", true)
+		reached.Store(former)
+		want("with its backups", true)
+		s.must(errors.Join(os.RemoveAll(string(former.Directory)), os.Mkdir(string(former.Directory), 0o700)))
+		want("once it is cleared", false)
+		s.stopNodes()
+		startAll(s.sim)
+		want("after a restart", false)
 	})
 }

@@ -273,8 +273,8 @@ func (r *RecordBackupMismatch) apply(t *Tx) Result {
 	return Result{Changed: !sameHistory || !before.Ledger.equal(*l)}
 }
 
-// destinationsAfterFork returns the rows for a new branch, of which no destination has a backup yet. From level 7 on, the
-// rows stay, because a former destination still has the backups of the old branch.
+// destinationsAfterFork returns the rows for a new branch, of which no destination has a backup yet. From level 7 on,
+// the rows stay, because a former destination still has the backups of the old branch.
 func (t *Tx) destinationsAfterFork() (rows []BackupDestination) {
 	if t.Level() < 7 {
 		return nil

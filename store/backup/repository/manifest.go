@@ -63,8 +63,8 @@ type Description struct {
 	Origin Origin `json:"origin,omitzero"`
 	// LostFiles is the number of files that the backup lacks, because the cluster had no copy.
 	LostFiles int `json:"lost_files,omitempty"`
-	// Empty means that the cluster has no hunts and was not restored. It is stored only if it also holds for all earlier
-	// backups. Such a cluster forms by itself if a server starts without its disk.
+	// Empty means that the cluster has no hunts and was not restored. It is stored only if it also holds for all
+	// earlier backups. Such a cluster forms by itself if a server starts without its disk.
 	Empty bool `json:"empty,omitempty"`
 	// Dismissed has the other histories over which an admin has chosen this history: for each branch, the sequence
 	// number that it had reached.

@@ -59,8 +59,8 @@ type Repository struct {
 
 	// exists has the manifests of which the Repository has heard. A manifest is true until it is known to be gone.
 	exists map[Name]bool
-	// withheld are the unreadable manifests, and withheldLists the damaged lists, that the store has not returned at all.
-	// They may be intact.
+	// withheld are the unreadable manifests, and withheldLists the damaged lists, that the store has not returned at
+	// all. They may be intact.
 	withheld      []Name
 	withheldLists map[ObjectName]bool
 

@@ -281,7 +281,7 @@ names. Their backups stay, with any data that was erased since.`,
 			return
 		}
 		for _, url := range out.FormerDestinations {
-			p.Printf("Dismissed %s. Any backups there stay, with the data that was erased since.\n", term.Printable(url))
+			p.Printf("Dismissed %s. Any backups there stay, and keep erased data.\n", term.Printable(url))
 		}
 		if len(out.FormerDestinations) > 0 {
 			return
