@@ -22,7 +22,7 @@ type SignIn struct {
 	Account    string     // see catalog.Token.Account
 	Name       string     // for other staff and the audit log
 	Role       string     // from the provider's claims; may be empty
-	Incomplete bool       // some claims could not be read, so Role may be too low
+	Incomplete bool       // some claims are absent or could not be read, so Role may be too low
 	Invitation string     // the secret of an invitation to accept; may be empty
 	Hunt       fsm.HuntID // preferred among the account's invitations; may be empty
 	KeyHash    [32]byte   // see catalog.Session
@@ -39,7 +39,7 @@ func (s *Service) SignIn(ctx context.Context, in SignIn) (secret string, hunts [
 	}
 
 	// A change of the role ends the account's sessions, and a change to creator also revokes its colleagues, screen
-	// links and webhooks. A passing fault of the provider must not cause that.
+	// links and webhooks. A fault of the provider, or a claim that it has left out, must not cause that.
 	previous, _ := s.meta.State().Token(catalog.AccountToken(in.Account))
 	if in.Incomplete && lowers(previous.Role, in.Role) {
 		return "", nil, fsm.Errorf(fsm.Forbidden, "the identity provider did not confirm that %s is still an %s; "+

@@ -1,6 +1,10 @@
 package cli
 
-import "github.com/spf13/pflag"
+import (
+	"github.com/spf13/pflag"
+
+	"cairn/httpapi/cli/internal/command"
+)
 
 // oidcFlags declares the flags with which staff sign in through an identity provider.
 func oidcFlags(f *pflag.FlagSet, cfg *ServeConfig) {
@@ -19,6 +23,11 @@ func oidcFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 		"people with any `CLAIM=VALUE[,...]` create hunts of their own; * is anyone (default: none)")
 	f.BoolVar(&cfg.OIDC.TrustEmail, "oidc-trust-email", false,
 		"take addresses as verified if the provider does not say; only if people cannot choose theirs")
+
+	// A group can have an LDAP name, such as CN=Events,DC=example.
+	for _, rules := range []string{"oidc-admins", "oidc-organizers", "oidc-creators"} {
+		f.Lookup(rules).Annotations = map[string][]string{command.WholeItems: nil}
+	}
 }
 
 // readOIDC reads the client's secret, and validates the settings of the identity provider.

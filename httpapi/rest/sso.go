@@ -26,7 +26,8 @@ var (
 		Summary: "Exchange the identity provider's code for a session of 12 hours",
 		Doc: "Any node accepts it, within 15 minutes of the start and with the same session key. A person with " +
 			"neither a role nor an invitation is `forbidden`. The problem's `errors` may then say what the provider " +
-			"has left in doubt, under the path `email`, `email_verified` or `userinfo`. After any error, start again.",
+			"has left in doubt, under the path `claim`, `overage`, `email`, `email_verified`, `email_host` or " +
+			"`userinfo`. After any error, start again.",
 		Errors:  []fsm.Kind{fsm.Unauthenticated, fsm.Forbidden, fsm.NotFound, fsm.Conflict, fsm.TooLarge},
 		Headers: []string{SessionKeyHeader},
 		Sample:  `{"code": "EXAMPLE", "state": "EXAMPLE"}`,

@@ -1,8 +1,8 @@
 package sso
 
 import (
+	"cmp"
 	"errors"
-	"fmt"
 	"net/netip"
 	"net/url"
 	"slices"
@@ -49,17 +49,12 @@ func (c Config) Validate(publicURL string) error {
 		return errors.New("--oidc-issuer needs --public-url, to which the provider sends browsers back")
 	}
 
-	for _, rule := range rules {
-		if claim, value, _ := strings.Cut(rule, "="); claim == "" || value == "" {
-			return fmt.Errorf("--oidc-admins and --oidc-organizers take CLAIM=VALUE, such as groups=ops, not %q", rule)
-		}
-	}
-	for _, rule := range c.Creators {
-		if claim, value, _ := strings.Cut(rule, "="); rule != Anyone && (claim == "" || value == "") {
-			return fmt.Errorf("--oidc-creators takes * or CLAIM=VALUE, such as groups=teachers, not %q", rule)
-		}
-	}
-	return nil
+	creators := slices.DeleteFunc(slices.Clone(c.Creators), func(rule string) bool { return rule == Anyone })
+	return cmp.Or(
+		checkRules("--oidc-admins", c.Admins),
+		checkRules("--oidc-organizers", c.Organizers),
+		checkRules("--oidc-creators", creators),
+	)
 }
 
 // secureURL reports whether a URL has HTTPS or stays on this machine, and has no credentials.

@@ -105,7 +105,7 @@ func (b Browser) derive(purpose, attempt string) string {
 }
 
 // Start returns the provider's URL to which the browser must go, and the state with which it will return.
-// With prompt, the provider asks for credentials even if it has a session. The error is Unavailable.
+// With prompt, the provider asks for an account even if it has a session. The error is Unavailable.
 func (c *Client) Start(ctx context.Context, b Browser, prompt bool) (url, state string, err error) {
 	defer admission.Pause(ctx).Resume() // the provider decides how long this takes
 
@@ -121,7 +121,7 @@ func (c *Client) Start(ctx context.Context, b Browser, prompt bool) (url, state 
 		oauth2.S256ChallengeOption(b.derive("verifier", attempt)),
 	}
 	if prompt {
-		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
+		options = append(options, oauth2.SetAuthURLParam("prompt", c.conf.prompt()))
 	}
 	return c.oauth(p, b).AuthCodeURL(state, options...), state, nil
 }
@@ -169,25 +169,41 @@ func (c *Client) identify(subject string, signed, info claims, incomplete bool) 
 	merge := func() claims {
 		all := claims{}
 		maps.Copy(all, info)
-		maps.Copy(all, signed) // these take precedence
+		for name, value := range signed {
+			if value != nil { // these take precedence, but null says nothing
+				all[name] = value
+			}
+		}
 		return all
 	}
 	arrived := merge()
 
 	// The response that is missing might have said that the address is not verified.
-	reason := dropUnverifiedEmail(c.conf.TrustEmail && !incomplete, signed, info)
+	reason := c.conf.dropUnverifiedEmail(c.conf.TrustEmail && !incomplete, signed, info)
 	all := merge()
 
 	person := c.conf.person(subject, all)
-	person.Incomplete = incomplete
+	missing := undecided(c.conf.rulesAbove(person.Role), all, signed, info)
+	person.Incomplete = incomplete || missing != Doubt{}
 	if all["email"] == nil && c.conf.hasEmailRule() {
 		person.Doubt = reason
 	}
 	if incomplete && (person.Doubt == Doubt{} || c.conf.TrustEmail) {
 		person.Doubt = doubtUserInfo
 	}
+	if missing.Code == codeOverage {
+		person.Doubt = missing
+	}
+	person.Doubt = cmp.Or(person.Doubt, missing)
 
-	// The person may still get a lower role, and then sees no error.
+	// The person may still get a lower role, and then sees no error. An absent claim is no cause for a warning, because
+	// it is normal for a person without groups.
+	switch missing.Code {
+	case codeOverage:
+		c.warn("a sign-in lacks a claim", "account", person.Account, "reason", missing.Detail)
+	case codeClaim:
+		c.log.Info("a sign-in lacks a claim", "account", person.Account, "reason", person.Doubt.Detail)
+	}
 	if missed := c.conf.person(subject, arrived).Role; missed != person.Role {
 		c.warn("a sign-in did not get the role of its email address",
 			"account", person.Account, "role", missed, "reason", cmp.Or(person.Doubt, reason).Detail)

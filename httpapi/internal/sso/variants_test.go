@@ -122,7 +122,8 @@ func TestUserInfoVariants(t *testing.T) {
 		{401, "the secret token", "organizer", true},
 		{200, "<html>", "organizer", true},
 		{200, `{"email": "ada@example.org", "email_verified": true}`, "organizer", true},
-		{200, `{"sub": "cy", "email": "ada@example.org", "email_verified": null}`, "organizer", false},
+		{200, `{"sub": "cy", "email": "ada@example.org", "email_verified": null}`, "organizer", true},
+		{200, `{"sub": "cy", "email": "cy@example.org", "email_verified": true}`, "organizer", false},
 		{200, `{"sub": "cy", "email": "ada@example.org", "email_verified": true, "profile": {}}`, "admin", false},
 	} {
 		status, body = tt.status, tt.body

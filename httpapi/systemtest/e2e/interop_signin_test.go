@@ -252,7 +252,9 @@ func TestInteropSignInOIDCProvider(t *testing.T) {
 			b.wantRole(as("3", `{"email": "kim@example.org", "email_verified": true}`, `null`), "admin")
 			b.wantDoubt(as("4", `{"email": "kim@example.org"}`, `{"email_verified": false}`), "email")
 			b.wantDoubt(as("5", `{"email": "kim@example.org"}`, `null`), "userinfo")
-			b.wantDoubt(as("6", `{"email": "\u212aim@example.org", "email_verified": true}`, `{}`), "")
+			b.wantDoubt(as("6", `{"email": "\u212aim@example.org", "email_verified": true}`,
+				`{"department": 1}`), "")
+			b.wantDoubt(as("6", `{"email": "lee@example.org", "email_verified": true}`, `{}`), "claim")
 
 			// While UserInfo fails, an admin does not become a creator, which would end its session.
 			b.wantRole(as("7", `{"department": 7}`, `{"email": "kim@example.org"}`), "admin")

@@ -27,6 +27,10 @@ const SettingName = "cairn_setting"
 // meant for a node cannot name a team or remove a node.
 const OwnSettings = "cairn_own_settings"
 
+// WholeItems annotates a list flag whose items may contain commas. An item of a list in the --config file is then not
+// split.
+const WholeItems = "cairn_whole_items"
+
 // ApplySettings fills the settings that are not on the command line from the environment, or else
 // from the --config file. A setting has its flag's name; its variable is CAIRN_ followed by that
 // name in upper case, with "_" for "-". An empty variable counts as unset.
@@ -59,7 +63,7 @@ func ApplySettings(cmd *cobra.Command, getenv func(string) string) error {
 		if v := getenv(EnvName(name)); v != "" {
 			set(f, v, EnvName(name))
 		} else if s, ok := file[name]; ok {
-			set(f, s.value, s.origin)
+			set(f, s.flagValue(f), s.origin)
 		}
 	})
 	return first
@@ -121,8 +125,25 @@ func knownSettings(root *cobra.Command) map[string]bool {
 	return known
 }
 
-// setting is a value from the file and its position, as "file:line".
-type setting struct{ value, origin string }
+// setting is a value from the file.
+type setting struct {
+	items  []string // one for a scalar
+	isList bool
+	origin string // as "file:line"
+}
+
+// flagValue returns the setting as the command line would have it. A list flag reads a line of CSV.
+func (s setting) flagValue(f *pflag.Flag) string {
+	items := slices.Clone(s.items)
+	if _, whole := f.Annotations[WholeItems]; whole && s.isList {
+		for i, item := range items {
+			if !strings.HasPrefix(item, `"`) { // otherwise it has the command line's quotes already
+				items[i] = `"` + strings.ReplaceAll(item, `"`, `""`) + `"`
+			}
+		}
+	}
+	return strings.Join(items, ",")
+}
 
 // readSettings reads a --config file: a YAML mapping from setting names to scalars or lists of
 // scalars. Errors include the line number.
@@ -166,18 +187,18 @@ func parseSettings(path string, data []byte, known map[string]bool) (map[string]
 			if earlier, ok := out[name]; ok {
 				return nil, fmt.Errorf("%s: mapping key %q already defined at %s", origin, name, earlier.origin)
 			}
-			value, ok := flagValue(entry[1])
+			items, ok := plainItems(entry[1])
 			if !ok {
 				return nil, fmt.Errorf("%s: %q needs a plain value or a list of them", origin, name)
 			}
-			out[name] = setting{value, origin}
+			out[name] = setting{items: items, isList: entry[1].Kind == yaml.SequenceNode, origin: origin}
 		}
 	}
 	return out, nil
 }
 
-// flagValue returns a scalar's text, or a sequence's items joined by commas, as in list flags.
-func flagValue(n *yaml.Node) (string, bool) {
+// plainItems returns a scalar's text, or the texts of a sequence of scalars.
+func plainItems(n *yaml.Node) ([]string, bool) {
 	values := []*yaml.Node{n}
 	if n.Kind == yaml.SequenceNode {
 		values = n.Content
@@ -185,9 +206,9 @@ func flagValue(n *yaml.Node) (string, bool) {
 	texts := make([]string, len(values))
 	for i, v := range values {
 		if v.Kind != yaml.ScalarNode || v.Tag == "!!null" || v.Style&yaml.TaggedStyle != 0 {
-			return "", false
+			return nil, false
 		}
 		texts[i] = v.Value
 	}
-	return strings.Join(texts, ","), true
+	return texts, true
 }

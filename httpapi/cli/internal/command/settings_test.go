@@ -21,7 +21,7 @@ func probe(t *testing.T, args []string, env map[string]string) (got map[string]s
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			got = map[string]string{}
-			for _, name := range []string{"addr", "limit", "node-timeout", "token", "watch"} {
+			for _, name := range []string{"addr", "limit", "node-timeout", "rules", "token", "watch"} {
 				got[name] = cmd.Flag(name).Value.String()
 			}
 			return nil
@@ -29,6 +29,8 @@ func probe(t *testing.T, args []string, env map[string]string) (got map[string]s
 	}
 	f := run.Flags()
 	f.StringSlice("addr", []string{"default"}, "")
+	f.StringSlice("rules", nil, "")
+	f.SetAnnotation("rules", WholeItems, nil)
 	f.Int("limit", 10, "")
 	f.Duration("node-timeout", 0, "")
 	f.Bool("watch", false, "")
@@ -65,6 +67,10 @@ func TestPrecedence(t *testing.T) {
 		},
 		{"empty variable is unset", nil, map[string]string{"CAIRN_LIMIT": ""}, whole, "limit", "30"},
 		{"list of the file", nil, nil, whole, "addr", "[file1,file2]"},
+		{"an item of addresses is split", nil, nil, `addr: ["a,b"]`, "addr", "[a,b]"},
+		{"whole items", nil, nil, `rules: ["g=CN=a,DC=b", g=c]`, "rules", `["g=CN=a,DC=b",g=c]`},
+		{"an item with inner quotes", nil, nil, `rules: ['"g=CN=a,DC=b"']`, "rules", `["g=CN=a,DC=b"]`},
+		{"a scalar is split", nil, nil, "rules: g=a,g=b", "rules", "[g=a,g=b]"},
 		{"list replaces the default", nil, map[string]string{"CAIRN_ADDR": "a,b"}, "", "addr", "[a,b]"},
 		{"dashes", nil, map[string]string{"CAIRN_NODE_TIMEOUT": "7s"}, whole, "node-timeout", "7s"},
 		{"bool", nil, nil, whole, "watch", "true"},
