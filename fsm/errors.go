@@ -34,6 +34,7 @@ const (
 	ReasonUpgradePending Reason = "upgrade_pending" // Conflict: a feature needs an upgrade to be finalized
 	ReasonInTrash        Reason = "in_trash"        // NotFound: the caller can restore the hunt
 	ReasonChangesResults Reason = "changes_results" // Conflict: a change of the results needs a confirmation
+	ReasonSessionKey     Reason = "session_key"     // Unauthenticated: the cookie is valid, but lacks its key
 	ReasonStartClock     Reason = "start_clock"     // HuntNotOpen: the team must start its own clock first
 
 	ReasonUnconfirmedClues Reason = "unconfirmed_clues" // Conflict: an open hunt would have clues with the field review

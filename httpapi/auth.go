@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"time"
@@ -193,6 +194,7 @@ func (c *call) authorizeCookies(tokens []string) error {
 	// A browser may have several cookies, as when an organizer also plays in a team. One that is invalid or does
 	// not allow the request gives way to the next. Any other error, such as an outage, ends the search.
 	var forbidden error
+	lacksKey := false
 	for _, token := range tokens {
 		err := c.authenticateCookie(token)
 		if err == nil {
@@ -201,6 +203,8 @@ func (c *call) authorizeCookies(tokens []string) error {
 		switch kind := fsm.KindOf(err); {
 		case err != nil && kind == fsm.Forbidden:
 			forbidden = err
+		case errors.Is(err, errWrongSessionKey):
+			lacksKey = true
 		case err == nil || kind != fsm.Unauthenticated:
 			c.cookie = true
 			return err
@@ -211,6 +215,9 @@ func (c *call) authorizeCookies(tokens []string) error {
 	err := c.dropCookie()
 	if forbidden != nil {
 		return forbidden
+	}
+	if lacksKey && errors.Is(err, errSessionEnded) {
+		return errWrongSessionKey
 	}
 	return err
 }

@@ -172,6 +172,14 @@ const minSessionKey = 22 // characters, enough for 128 bits
 var errNoSessionKey = fsm.Errorf(fsm.Forbidden,
 	"a cookie alone cannot create credentials; send a bearer token, or sign in with a "+rest.SessionKeyHeader)
 
+// errWrongSessionKey has a reason, so that the console can explain it. Safari deletes what scripts have stored after 7
+// or 30 days of use without a visit to the site, but keeps a server's cookies.
+var errWrongSessionKey = &fsm.Error{
+	Kind:   fsm.Unauthenticated,
+	Reason: fsm.ReasonSessionKey,
+	Msg:    "this browser does not have the key of its session; sign in again, or ask for a new invitation",
+}
+
 // keyHash returns the SHA-256 of the request's session key, or zero if it has none.
 func (c *call) keyHash() [32]byte {
 	key := c.R.Header.Get(rest.SessionKeyHeader)
@@ -209,7 +217,7 @@ func (c *call) checkSessionKey() error {
 		proof = c.R.URL.Query().Get(rest.ProofParam)
 	}
 	if subtle.ConstantTimeCompare([]byte(proof), []byte(proofOf(c.Principal.KeyHash))) != 1 {
-		return errSessionEnded
+		return errWrongSessionKey
 	}
 	return nil
 }

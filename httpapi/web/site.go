@@ -126,7 +126,7 @@ var mediaTypes = map[string]string{
 }
 
 // workerPolicy applies to a script only if it is started as a Web Worker, which may then compile WebAssembly.
-// Pages may not.
+// Pages may not. Safari knows wasm-unsafe-eval from version 16, which offline play therefore needs.
 const workerPolicy = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; connect-src 'self'; " +
 	"frame-ancestors 'none'"
 

@@ -31,8 +31,8 @@ type Problem struct {
 	// admin_address (the node serves this only at its admin address), upgrade_pending (a feature cannot be used until
 	// an upgrade is finalized), changes_results (the request needs confirm=true), start_clock (the team must call
 	// startClock first), unconfirmed_clues (an open hunt would have clues with the field review), in_trash (the
-	// hunt's organizers can restore it), and quota, token_hunts and token_storage (the limit that budget_exceeded has
-	// met). Later versions may add reasons.
+	// hunt's organizers can restore it), session_key (a valid cookie came without its session's key), and quota,
+	// token_hunts and token_storage (the limit that budget_exceeded has met). Later versions may add reasons.
 	Reason string `json:"reason,omitempty"`
 	// Results is present with the reason changes_results.
 	Results *ResultsChange `json:"results,omitempty"`

@@ -78,6 +78,15 @@ async function open(owner = 'red') {
 const readable = () => [...cache.keys()].map((url) => url.split('/').at(-1));
 const encrypted = async () => [...(await new PackStorage(hunt, openTab().signal).sizes()).keys()];
 
+test('the browser is asked to keep a downloaded pack', async () => {
+  const persist = vi.fn<() => Promise<boolean>>(async () => true);
+  vi.stubGlobal('navigator', { storage: { persist, persisted: async () => persist.mock.calls.length > 0 } });
+
+  const { pack } = await open();
+
+  expect(pack.status.get()).toMatchObject({ state: 'ready', persistent: true });
+});
+
 test('a download continues after a restart, and a file is readable only once it is unlocked', async () => {
   fault = (name) => (name === 'b' ? new Response(content.slice(0, PART_SIZE), { headers }) : undefined);
   const first = await open();

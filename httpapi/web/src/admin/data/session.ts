@@ -17,7 +17,7 @@ export interface Session {
   state: 'loading' | 'unreachable' | 'anonymous' | 'active' | 'expired';
   /** Present if the state is active or expired. */
   staff?: Staff;
-  /** Why a sign-in link was rejected. */
+  /** Why a sign-in link or the session was rejected. */
   error?: string;
 }
 
@@ -82,11 +82,17 @@ export async function signOut(): Promise<void> {
   session.set({ state: 'anonymous' });
 }
 
+/** Whether the last check found a session whose key this browser has lost. */
+let keyLost = false;
+
 async function whoAmI(): Promise<Staff | undefined> {
+  keyLost = false;
   try {
     return await body(api.GET('/v1/whoami', { headers: { 'Cairn-Timeout': '3s' } }));
   } catch (error) {
-    if (asApiError(error).code === 'unauthenticated') return undefined;
+    const { code, reason } = asApiError(error).problem;
+    keyLost = reason === 'session_key';
+    if (code === 'unauthenticated') return undefined;
     // The Cluster page is needed most when there is no quorum. Only an admin may read what it shows.
     await api.GET('/v1/cluster', { params: stale }).catch(() => Promise.reject(error));
     return { role: 'admin' };
@@ -125,6 +131,7 @@ const check = new Task(async () => {
     }
     const [staff, before] = [await whoAmI(), session.get()];
     failures = 0;
+    if (keyLost) error ??= text.signIn.keyLost;
     if (staff) session.set({ state: 'active', staff });
     else session.set({ state: before.staff ? 'expired' : 'anonymous', staff: before.staff, error });
     return fallback.token ? EXCHANGE_INTERVAL : undefined;

@@ -55,6 +55,15 @@ test('a wrong token is rejected', async () => {
   await expectAccessible();
 });
 
+// WebKit's tracking prevention deletes local storage, and keeps the server's cookies.
+test('a browser that has lost its session key says so, and whom to ask', async () => {
+  server.on('GET /v1/whoami', problem(401, 'unauthenticated', { reason: 'session_key' }));
+
+  await openConsole('');
+
+  expect(screen.getByRole('alert')).toHaveTextContent('ask the organizer who invited you for a new one');
+});
+
 test('a link signs an organizer in, leaves the address, and shows only the organizer’s hunt', async () => {
   server.on('GET /v1/hunts', { hunts: [oldTown(), oldTown({ id: 'old-town-open', title: 'A public hunt' })] });
 
