@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
+	"cairn/httpapi/internal/site"
 	"cairn/httpapi/rest"
 )
 
@@ -63,10 +64,12 @@ func writeChecks(w http.ResponseWriter, r *http.Request, checks []rest.Check) er
 var errMetricsToken = fsm.Errorf(fsm.Unauthenticated,
 	"on this port /metrics needs an admin token; for Prometheus, start the node with --metrics HOST:PORT")
 
-// authorizeMetrics protects the metrics on the client port, because their counts reveal play during a
-// freeze. It needs no quorum.
+// authorizeMetrics protects the metrics, because their counts reveal play during a freeze. It needs no quorum.
+//
+// A tunnel connects from loopback and may add no header, so no request to the client port is known to be local. The
+// administration port is private, unless a proxy publishes it.
 func (a *api) authorizeMetrics(c *call) error {
-	if a.SeparateAdmin || a.site.Local(c.R) {
+	if a.SeparateAdmin && !site.HasSignOfProxy(c.R) {
 		return nil
 	}
 

@@ -30,7 +30,7 @@ restart() {
 	systemctl daemon-reload
 	systemctl start cairn
 }
-metric() { curl -sf $CAIRN_ADDR/metrics | sed -n "s/^$1 //p"; }
+metric() { curl -sf -H "Authorization: Bearer $CAIRN_TOKEN" $CAIRN_ADDR/metrics | sed -n "s/^$1 //p"; }
 
 # Checks the node's cores, and that its memory is 90 % of so many MiB.
 has_limits() {

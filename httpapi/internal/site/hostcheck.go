@@ -51,7 +51,7 @@ func (h *HostCheck) Observe(r *http.Request, rejected bool) {
 // proxied reports whether r comes from a configured proxy, or from one on this machine.
 func (s *Site) proxied(r *http.Request) bool {
 	peer := pipeline.ClientAddr(r.RemoteAddr, nil, nil)
-	localProxy := peer.IsLoopback() && hasSignOfProxy(r)
+	localProxy := peer.IsLoopback() && HasSignOfProxy(r)
 	return pipeline.Trusted(peer, s.proxies) || localProxy
 }
 

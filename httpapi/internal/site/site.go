@@ -301,16 +301,8 @@ func isLoopback(host string) bool {
 // proxyHeaders are added by reverse proxies and tunnels.
 var proxyHeaders = []string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-Ip"}
 
-// Local reports whether the client is on this machine. A proxy also connects from loopback, so any sign
-// of one, in the configuration or in the request, makes the client remote.
-func (s *Site) Local(r *http.Request) bool {
-	peer := pipeline.ClientAddr(r.RemoteAddr, nil, nil)
-	// A node with a NetworkURL takes no flags, so a tunnel in front of it is never configured.
-	proxyLikely := s.url != "" || s.confirmed() != "" || s.networkURL != nil || pipeline.Trusted(peer, s.proxies)
-	return peer.IsLoopback() && LoopbackHost(r) && !proxyLikely && !hasSignOfProxy(r)
-}
-
-func hasSignOfProxy(r *http.Request) bool {
+// HasSignOfProxy reports whether a request shows that it has passed a proxy. A plain tunnel leaves no sign.
+func HasSignOfProxy(r *http.Request) bool {
 	if !r.ProtoAtLeast(1, 1) { // nginx without any settings sends HTTP/1.0, and adds no header
 		return true
 	}

@@ -156,23 +156,27 @@ func (b *testbed) direct(ctx context.Context, conf load.Config) (load.Config, er
 func (b *testbed) scrape(ctx context.Context) (map[string]float64, error) {
 	sums := map[string]float64{}
 	for _, url := range b.URLs() {
-		if err := scrapeNode(ctx, url, sums); err != nil {
+		if err := b.scrapeNode(ctx, url, sums); err != nil {
 			return nil, fmt.Errorf("scrape %s: %w", url, err)
 		}
 	}
 	return sums, nil
 }
 
-func scrapeNode(ctx context.Context, url string, sums map[string]float64) error {
+func (b *testbed) scrapeNode(ctx context.Context, url string, sums map[string]float64) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/metrics", nil)
 	if err != nil {
 		return err
 	}
+	req.Header.Set("Authorization", "Bearer "+b.AdminToken())
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("status %d", resp.StatusCode)
+	}
 
 	lines := bufio.NewScanner(resp.Body)
 	for lines.Scan() {

@@ -110,7 +110,7 @@ func (b *testbed) liveMemory(ctx context.Context) (float64, error) {
 				return 0, err
 			}
 		}
-		if err := scrapeNode(ctx, b.DebugURL(i), sums); err != nil {
+		if err := b.scrapeNode(ctx, b.DebugURL(i), sums); err != nil {
 			return 0, err
 		}
 	}

@@ -145,7 +145,9 @@ func TestHTTPSWithFiles(t *testing.T) {
 	writeTo(t, keyPath, key)
 	c.trust(cert)
 	c.awaitCertificate(first, 0, 1, 2)
-	resp, err := c.http.Get(strings.Replace(addr, "https", "http", 1) + "/metrics")
+	scraping, _ := http.NewRequest("GET", strings.Replace(addr, "https", "http", 1)+"/metrics", nil)
+	scraping.Header.Set("Authorization", "Bearer "+c.AdminToken())
+	resp, err := c.http.Do(scraping)
 	if err != nil {
 		t.Fatal(err)
 	}

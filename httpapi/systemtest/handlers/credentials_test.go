@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -272,26 +271,54 @@ func TestDisplayIsFrozen(t *testing.T) {
 	})
 }
 
+// A tunnel such as "ssh -R" looks exactly like a client on this machine. nginx without settings sends HTTP/1.0.
 func TestMetricsAreNotPublic(t *testing.T) {
-	loopback := []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
+	clientPort := newServer(t).Handler
+	adminPort := newServer(t, func(c *httpapi.Config) { c.SeparateAdmin = true }).Handler.(*httpapi.Handler).Admin
 	for name, tt := range map[string]struct {
-		edit func(*httpapi.Config, *http.Request)
-		want int
+		edit          func(*http.Request)
+		client, admin int
 	}{
-		"this machine":    {func(*httpapi.Config, *http.Request) {}, 200},
-		"another machine": {func(_ *httpapi.Config, r *http.Request) { r.RemoteAddr = "192.0.2.1:1" }, 401},
-		"a public name":   {func(_ *httpapi.Config, r *http.Request) { r.Host = "example.org" }, 401},
-		"forwarded":       {func(_ *httpapi.Config, r *http.Request) { r.Header.Set("X-Forwarded-For", "::1") }, 401},
-		"HTTP/1.0":        {func(_ *httpapi.Config, r *http.Request) { r.ProtoMinor = 0 }, 401},
-		"a trusted proxy": {func(c *httpapi.Config, _ *http.Request) { c.Limits.Proxies = loopback }, 401},
-		"a public URL":    {func(c *httpapi.Config, _ *http.Request) { c.Site.PublicURL = "https://a.example" }, 401},
+		"this machine":    {func(*http.Request) {}, 401, 200},
+		"another machine": {func(r *http.Request) { r.RemoteAddr = "192.0.2.1:1" }, 401, 200},
+		"forwarded":       {func(r *http.Request) { r.Header.Set("X-Forwarded-For", "::1") }, 401, 401},
+		"HTTP/1.0":        {func(r *http.Request) { r.ProtoMinor = 0 }, 401, 401},
+		"a token through a proxy": {func(r *http.Request) {
+			r.Header.Set("X-Forwarded-For", "::1")
+			r.Header.Set("Authorization", "Bearer "+apitest.Admin)
+		}, 200, 200},
 	} {
-		r := httptest.NewRequest("GET", "http://127.0.0.1:8080/metrics", nil)
-		r.RemoteAddr = "127.0.0.1:1"
-		w := httptest.NewRecorder()
-		newServer(t, func(c *httpapi.Config) { tt.edit(c, r) }).ServeHTTP(w, r)
-		if w.Code != tt.want {
-			t.Errorf("%s: status %d, want %d", name, w.Code, tt.want)
+		status := func(port http.Handler) int {
+			r := httptest.NewRequest("GET", "http://127.0.0.1:8080/metrics", nil)
+			r.RemoteAddr = "127.0.0.1:1"
+			tt.edit(r)
+			w := httptest.NewRecorder()
+			port.ServeHTTP(w, r)
+			return w.Code
 		}
+		if client, admin := status(clientPort), status(adminPort); client != tt.client || admin != tt.admin {
+			t.Errorf("%s: the ports gave %d and %d, want %d and %d", name, client, admin, tt.client, tt.admin)
+		}
+	}
+}
+
+// WebKit's tracking prevention deletes local storage, and keeps the server's cookies. The console then makes a new key.
+func TestLostSessionKeyIsNamed(t *testing.T) {
+	s := newServer(t)
+	signedIn := s.must(t, nil, "POST", "/v1/session", "", `{"token": "`+apitest.Admin+`"}`, keyHeader, sessionKey)
+	cookie, _, _ := strings.Cut(signedIn.header.Get("Set-Cookie"), ";")
+	whoAmI := func() string {
+		a := s.do(t, "GET", "/v1/whoami", "", "", "Cookie", cookie, keyHeader, sessionKey+"new")
+		a.is(t, 401, "another key")
+		return a.body
+	}
+
+	if body := whoAmI(); !strings.Contains(body, `"reason":"session_key"`) {
+		t.Errorf("a valid session: %s", body)
+	}
+
+	s.must(t, nil, "DELETE", "/v1/session", "", "", "Cookie", cookie)
+	if body := whoAmI(); strings.Contains(body, "session_key") {
+		t.Errorf("a session that has ended: %s", body)
 	}
 }

@@ -86,7 +86,7 @@ var accessText = [...]string{
 func describeAccess(op *rest.Operation) (string, []map[string][]string) {
 	optional := []map[string][]string{{}, {"bearer": {}}, {"cookie": {}}}
 	if op == rest.GetMetrics.Operation { // its handler authorizes
-		return "Admins, the node's own machine, and anyone on the port of `--admin`.", optional
+		return "Admins, and anyone who connects directly to the port of `--admin`.", optional
 	}
 
 	text := accessText[op.Access]

@@ -84,7 +84,7 @@ func (r *rig) metrics(i int, timeout time.Duration) map[string]float64 {
 	if err != nil {
 		return nil
 	}
-	req.Header.Set("Authorization", "Bearer "+r.clusterInfo.Admin) // a node in a namespace is not on loopback
+	req.Header.Set("Authorization", "Bearer "+r.clusterInfo.Admin)
 	resp, err := r.http.Do(req)
 	if err != nil {
 		return nil
