@@ -16,7 +16,7 @@ func (c Config) prompt() string {
 
 // vouchesFor reports whether the provider's verification of the address in source still holds.
 //
-// Anyone can create a Google account with an address elsewhere, such as that of an employer, and it stays verified after
+// Anyone can create a Google account with an address elsewhere, such as an employer's, and it stays verified after
 // the mailbox has passed to another person. By "Verify the Google ID token on your server side", Google is
 // authoritative only for Gmail, and for a Workspace, which has the claim hd.
 func (c Config) vouchesFor(source claims) bool {

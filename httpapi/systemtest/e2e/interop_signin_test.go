@@ -21,6 +21,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/httpapi/internal/sso/ssotest"
 	"cairn/httpapi/rest"
 )
 
@@ -271,5 +272,44 @@ func TestInteropSignInOIDCProvider(t *testing.T) {
 			b.wantRole(as("bo", `{"department": 7, "email": "BO@example.org"}`, `null`), "creator")
 			b.call(200, "GET", "/hunts/"+string(hunt.ID)+"/teams", nil, nil)
 		})
+	}
+}
+
+// Above 200 groups, Entra omits the claim, and sends _claim_names or hasgroups ("ID token claims reference").
+func TestGroupOverageRevokesNothing(t *testing.T) {
+	parallel(t)
+	provider := ssotest.Start(signInRedirect)
+	t.Cleanup(provider.Close)
+	secretFile := writeTo(t, filepath.Join(t.TempDir(), "secret"), []byte(ssotest.ClientSecret))
+	c := start(t, 1, "--partitions=1", "--public-url", signInOrigin, "--oidc-issuer", provider.Issuer,
+		"--oidc-client-id", ssotest.ClientID, "--oidc-client-secret-file", secretFile,
+		"--oidc-organizers=groups=events", "--oidc-creators=*")
+	b := &staffBrowser{cluster: c, key: rand.Text()}
+	with := func(claims jsonObject) rest.SignInCode {
+		provider.Tamper.Store(new(func(token string) string { return provider.Resign(token, claims) }))
+		var to rest.SignInRedirect
+		b.call(200, "POST", "/session/oidc:start", rest.SignInOptions{}, &to)
+		return rest.SignInCode{State: to.State, Code: provider.Login(t, to.URL, "ada")}
+	}
+
+	b.wantRole(with(jsonObject{"groups": []string{"events"}}), "organizer")
+	var hunt rest.Hunt
+	b.call(201, "POST", "/hunts", json.RawMessage(smallHunt), &hunt)
+	b.call(201, "POST", "/hunts/"+string(hunt.ID)+"/judges", rest.NewHuntToken{Name: "Bo"}, nil)
+	hasJudge := func() bool { return strings.Contains(c.mustSend("GET", "/v1/tokens", ""), `"judge"`) }
+
+	b.wantDoubt(with(jsonObject{"hasgroups": true}), "overage")
+	b.wantDoubt(with(jsonObject{
+		"_claim_names":   jsonObject{"groups": "src1"},
+		"_claim_sources": jsonObject{"src1": jsonObject{"endpoint": provider.Issuer + "/getMemberObjects"}},
+	}), "overage")
+	c.awaitLog(0, "use rules on app roles")
+	if !hasJudge() {
+		t.Fatal("an overage has revoked the judge")
+	}
+
+	b.wantRole(with(jsonObject{"groups": []string{"other"}}), "creator")
+	if hasJudge() {
+		t.Error("the judge has outlasted the organizer's role")
 	}
 }

@@ -3,11 +3,9 @@ package handlers
 import (
 	"fmt"
 	"net/url"
-	"strings"
 	"testing"
 
 	"cairn/httpapi"
-	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/internal/openapi"
 	"cairn/httpapi/internal/sso"
 	"cairn/httpapi/internal/sso/ssotest"
@@ -82,44 +80,5 @@ func TestSignInNeedsKeyAndOrigin(t *testing.T) {
 		if a.status != 429 {
 			t.Errorf("%s has no rate limit", path)
 		}
-	}
-}
-
-// Above 200 groups, Entra omits the claim and names it in _claim_names ("ID token claims reference").
-func TestMissingClaimRevokesNothing(t *testing.T) {
-	provider := ssotest.Start(signInURL)
-	t.Cleanup(provider.Close)
-	s := newServer(t, func(cfg *httpapi.Config) {
-		cfg.Site.PublicURL = "https://hunt.example.org"
-		cfg.OIDC = sso.Config{
-			Issuer: provider.Issuer, ClientID: ssotest.ClientID, ClientSecret: ssotest.ClientSecret,
-			Organizers: []string{"teams=events"}, Creators: []string{sso.Anyone},
-		}
-	})
-	signIn := func(claims map[string]any, status int) (body string) {
-		provider.Tamper.Store(new(func(token string) string { return provider.Resign(token, claims) }))
-		var to rest.SignInRedirect
-		s.must(t, &to, "POST", startPath, "", "{}", rest.SessionKeyHeader, sessionKey)
-		code := fmt.Sprintf(`{"code": %q, "state": %q}`, provider.Login(t, to.URL, "ada"), to.State)
-		a := s.do(t, "POST", finishPath, "", code, rest.SessionKeyHeader, sessionKey)
-		a.is(t, status, fmt.Sprint(claims))
-		return a.body
-	}
-	tokens := func() string { return s.must(t, nil, "GET", "/v1/tokens", apitest.Admin, "").body }
-
-	signIn(map[string]any{"teams": []string{"events"}}, 200)
-	before := tokens()
-
-	for doubt, claims := range map[string]map[string]any{
-		`"overage"`: {"_claim_names": map[string]string{"teams": "src1"}},
-		`"claim"`:   {},
-	} {
-		if body := signIn(claims, 403); !strings.Contains(body, doubt) || tokens() != before {
-			t.Errorf("%v: the response is %s, and the tokens are %s", claims, body, tokens())
-		}
-	}
-
-	if body := signIn(map[string]any{"teams": []string{"other"}}, 200); !strings.Contains(body, `"creator"`) {
-		t.Errorf("a complete claim did not lower the role: %s", body)
 	}
 }
