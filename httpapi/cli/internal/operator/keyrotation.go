@@ -100,7 +100,8 @@ type rotationResult struct {
 func rotateKeysCommand(a *command.App) *cobra.Command {
 	var in rest.NewRotation
 	var timeout time.Duration
-	cmd := &cobra.Command{
+	var cmd *cobra.Command
+	cmd = &cobra.Command{
 		Use:   "rotate-keys",
 		Short: "Replace the cluster's CA and cluster key, without downtime",
 		Long: `Replace the cluster's CA and cluster key, without downtime. Afterwards the data directory
@@ -108,10 +109,16 @@ of a removed node gives no admin, organizer or node access. If a directory was l
 copied, first remove its node: every member receives the new keys.
 
 All join tokens are revoked. Admin, organizer and judge tokens, join codes and printed
-codes stay valid, and so do team tokens without --team-tokens. A member that is down
-obtains the keys when it returns. Ctrl-C stops only the waiting.`,
+codes stay valid. Without --team-tokens, a terminal asks whether to sign all players out,
+and a script leaves them signed in. A member that is down obtains the keys when it
+returns. Ctrl-C stops only the waiting.`,
 		Example: "  cairn operator rotate-keys\n  cairn remove --node n4 --force && cairn operator rotate-keys --team-tokens",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
+			if !cmd.Flags().Changed("team-tokens") {
+				in.TeamTokens = a.Ask("Whoever has the old keys can play as any team until its tokens are replaced. " +
+					"Also sign out all players, who then join again with their codes?")
+			}
+
 			begun, err := client.Call(ctx, c, rest.RotateKeys, nil, in)
 			if err != nil {
 				return fmt.Errorf(

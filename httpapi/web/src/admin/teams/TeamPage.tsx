@@ -25,7 +25,7 @@ import { AnnounceDialog } from '../live/Notices';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { Erasure } from '../results/Erasure';
 import { useRoute } from '../route';
-import { ConfirmAction, Loaded, Menu, Page, Panel, Stat, Stats, toast } from '../ui';
+import { Checkbox, ConfirmAction, Loaded, Menu, Page, Panel, Stat, Stats, toast } from '../ui';
 import { AdjustDialog, type Preset } from './AdjustDialog';
 import { clueCount } from './divisions';
 import { EditDialog, type TeamDialogProps } from './forms';
@@ -236,15 +236,17 @@ const destructivePaths = {
 function ConfirmDestructive({ what, team, onClose }: TeamDialogProps & { what: Destructive }) {
   const hunt = useHunt();
   const words = text.confirm[what];
+  const [signOut, setSignOut] = useState(false);
+  const chosen = signOut ? 'signOut' : what; // which also replaces the code
   async function submit(key: string) {
     const params = { path: { hunt: hunt.id, team: team.id }, header: { 'Idempotency-Key': key } };
-    if (what === 'delete') {
+    if (chosen === 'delete') {
       await api.DELETE('/v1/hunts/{hunt}/teams/{team}', { params });
       navigate(`h/${hunt.id}/teams`, { replace: true });
     } else {
-      await api.POST(destructivePaths[what], { params });
+      await api.POST(destructivePaths[chosen], { params });
     }
-    toast(words.done);
+    toast(text.confirm[chosen].done);
   }
   return (
     <ConfirmAction
@@ -255,6 +257,14 @@ function ConfirmDestructive({ what, team, onClose }: TeamDialogProps & { what: D
       onClose={onClose}
     >
       <p>{words.help}</p>
+      {what === 'code' && (
+        <Checkbox
+          label={text.confirm.code.also}
+          hint={text.confirm.code.alsoHint}
+          value={signOut}
+          onChange={setSignOut}
+        />
+      )}
     </ConfirmAction>
   );
 }

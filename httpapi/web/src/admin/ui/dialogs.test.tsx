@@ -1,5 +1,17 @@
 import { expect, test } from 'vitest';
-import { advance, browser, fill, fireEvent, held, networkError, problem, screen, SECOND, server } from '../../testing';
+import {
+  advance,
+  browser,
+  fill,
+  fireEvent,
+  held,
+  networkError,
+  problem,
+  screen,
+  SECOND,
+  server,
+  user,
+} from '../../testing';
 import { button, choose, field, front, openConsole, press, shown } from '../../testing/console';
 
 const NOTICE = 'POST /v1/hunts/{hunt}/notices';
@@ -59,6 +71,21 @@ test('the second half of a double click does not press the button of the dialog 
 
   expect(server.requests('POST /v1/hunts/{hunt}/teams/{team}/join_code')).toEqual([]);
   expect(screen.getByRole('dialog')).toBeVisible();
+});
+
+test.each([
+  [false, ['join_code']],
+  [true, ['token']],
+])('replacing a join code asks about its holders, and is one request (sign out: %s)', async (signOut, expected) => {
+  await openTeam();
+  await choose('More actions', 'Replace join code');
+
+  if (signOut) await user.click(screen.getByRole('checkbox', { name: /Also sign out the phones/ }));
+  await press('Replace join code');
+
+  const codes = server.requests('POST /v1/hunts/{hunt}/teams/{team}/join_code').map(() => 'join_code');
+  const tokens = server.requests('POST /v1/hunts/{hunt}/teams/{team}/token').map(() => 'token');
+  expect([...codes, ...tokens]).toEqual(expected);
 });
 
 test('a deletion that finds nothing, after a lost response, has succeeded', async () => {
