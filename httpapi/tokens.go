@@ -144,6 +144,11 @@ func createToken(c *call, _ rest.None, in rest.NewToken) (*rest.TokenCreated, er
 		}
 	}
 
+	if in.Role == access.RoleOrganizer && in.Hunt == "" && !in.AllHunts && c.game.Metadata().State().HasOwners() {
+		return nil, problem.Invalid("all_hunts", "is required for an organizer without a hunt, because the token "+
+			"would read and change the hunts of every owner; a creator has only its own hunts")
+	}
+
 	var t catalog.Token
 	var secret string
 	if in.Role == access.RoleCreator {
@@ -175,6 +180,8 @@ func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 		return 0, problem.Invalid("hunt", "is for organizers, readers, judges and displays only")
 	case in.Hunt != "" && !fsm.ValidID(string(in.Hunt)):
 		return 0, problem.Invalid("hunt", "must be the id of a hunt")
+	case in.AllHunts && (in.Role != access.RoleOrganizer || in.Hunt != ""):
+		return 0, problem.Invalid("all_hunts", "is for organizers without a hunt only")
 	case in.Uses != 0 && in.Role != roleJoin:
 		return 0, problem.Invalid("uses", "is for join tokens only")
 	}

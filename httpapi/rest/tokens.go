@@ -16,7 +16,7 @@ var (
 			"players.",
 		Errors:   []fsm.Kind{fsm.Conflict, fsm.NotFound},
 		Statuses: created, GrantsAccess: true, Keyed: true,
-		Sample: `{"role": "organizer", "ttl": "720h"}`,
+		Sample: `{"role": "organizer", "all_hunts": true, "ttl": "720h"}`,
 	})
 	ListTokens = declare[Page, None, Tokens](Operation{
 		ID: "listTokens", Method: "GET", Path: "/v1/tokens", Access: permission.Admin,
@@ -97,6 +97,9 @@ type NewToken struct {
 
 	Name  string `json:"name,omitempty"`  // says who or what has the token; at most 100 bytes
 	Owner string `json:"owner,omitempty"` // the existing owner that a creator signs in as, or whose hunts a reader reads
+
+	// AllHunts confirms that an organizer gets every hunt. Once the cluster has owners, an organizer needs it or a hunt.
+	AllHunts bool `json:"all_hunts,omitempty"`
 }
 
 // Token is a token without its secret, which only TokenCreated carries.

@@ -48,6 +48,9 @@ var (
 // Owner returns an owner by ID.
 func (cat *Catalog) Owner(id string) (Owner, bool) { return sorted.Lookup(cat.owners, id) }
 
+// HasOwners reports whether the cluster has any owner.
+func (cat *Catalog) HasOwners() bool { return sorted.Len(cat.owners) > 0 }
+
 // OwnerByAccount returns the owner as which a person at an identity provider signs in.
 func (cat *Catalog) OwnerByAccount(account string) (Owner, bool) {
 	return sorted.Lookup(cat.ownersByAccount, account)

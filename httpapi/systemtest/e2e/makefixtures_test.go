@@ -109,7 +109,7 @@ func makeFixture(t *testing.T) string {
 	c.awaitUnloading(c.createIdleHunt("log-idle"))
 	c.mustSend("GET", "/v1/hunts/log-open/teams/red", "") // loads it again
 	c.download("POST", "/v1/cluster/backups", "{}", filepath.Join(dir, "cluster.backup"))
-	c.awaitBackup("token", "create", "--role", "organizer")
+	c.awaitBackup("token", "create", "--role", "organizer", "--all-hunts")
 	c.KillAll()
 
 	failOn(t, os.RemoveAll(filepath.Join(c.Data(0), "ballast"))) // it only reserves space

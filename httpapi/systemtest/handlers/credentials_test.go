@@ -322,3 +322,20 @@ func TestLostSessionKeyIsNamed(t *testing.T) {
 		t.Errorf("a session that has ended: %s", body)
 	}
 }
+
+func TestOrganizerOfAllOwnersIsExplicit(t *testing.T) {
+	s := newServer(t)
+	s.do(t, "POST", "/v1/tokens", apitest.Admin, `{"role":"organizer"}`).is(t, 201, "without owners")
+
+	s.creator(t, "Ada")
+
+	for body, status := range map[string]int{
+		`{"role":"organizer"}`:                                400,
+		`{"role":"organizer","all_hunts":true}`:               201,
+		`{"role":"organizer","hunt":"maze"}`:                  201,
+		`{"role":"organizer","hunt":"maze","all_hunts":true}`: 400,
+		`{"role":"admin","all_hunts":true}`:                   400,
+	} {
+		s.do(t, "POST", "/v1/tokens", apitest.Admin, body).is(t, status, body)
+	}
+}

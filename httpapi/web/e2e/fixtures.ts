@@ -81,9 +81,10 @@ export const test = base.extend<Fixtures, { camera: Camera }>({
     }
   },
 
-  organizer: async ({ cluster, device }, use) => {
+  organizer: async ({ cluster, clusterOptions, device }, use) => {
+    const all_hunts = clusterOptions.program ? undefined : true; // the last release rejects this field
     await use(async (path = '', { name = 'organizer', token, ...options } = {}) => {
-      token ??= (await cluster.api<{ token: string }>('POST', '/tokens', { role: 'organizer' })).token;
+      token ??= (await cluster.api<{ token: string }>('POST', '/tokens', { role: 'organizer', all_hunts })).token;
       const desktop = await device(name, { viewport: { width: 1280, height: 800 }, hasTouch: false, ...options });
       await desktop.serveTiles('https://tile.openstreetmap.org');
       await desktop.open(`/admin${path}#token=${token}`);

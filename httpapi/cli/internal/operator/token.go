@@ -3,6 +3,7 @@ package operator
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -45,6 +46,8 @@ func tokenCreate(a *command.App) *cobra.Command {
 					"team tokens come from \"cairn team add\"", in.Role)
 			case ofHunt && (hunt == "" || in.Uses != 0):
 				return command.Usagef("--role judge and --role display need --hunt and take no --uses")
+			case in.AllHunts && (in.Role != "organizer" || hunt != ""):
+				return command.Usagef("--all-hunts is for --role organizer without --hunt")
 			}
 			if ttl <= 0 && cmd.Flags().Changed("ttl") {
 				return command.Usagef(
@@ -57,6 +60,10 @@ func tokenCreate(a *command.App) *cobra.Command {
 			}
 			in.Hunt = fsm.HuntID(hunt)
 			made, err := createToken(ctx, c, in)
+			if needsAllHunts(err) {
+				return command.Usagef("this cluster has owners, so --role organizer needs --hunt, or --all-hunts " +
+					"to read and change the hunts of every owner; --role creator has only its own hunts")
+			}
 			if err != nil {
 				return err
 			}
@@ -75,6 +82,7 @@ func tokenCreate(a *command.App) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&in.Role, "role", "", "`ROLE`: admin, organizer, creator, reader, judge, display or join")
 	f.StringVar(&hunt, "hunt", "", "limit an organizer, reader, judge or display to this `HUNT`")
+	f.BoolVar(&in.AllHunts, "all-hunts", false, "give an organizer every hunt, also in a cluster with owners")
 	f.StringVar(&in.Name, "name", "", "`NAME` of who or what has the token, which other staff see")
 	f.StringVar(&in.Owner, "owner", "",
 		"limit a reader to the hunts of the owner with this `ID`, or sign a creator in as it (default: a new one)")
@@ -85,6 +93,12 @@ func tokenCreate(a *command.App) *cobra.Command {
 	command.KeyFileFlag(f, &a.Data.KeyFile)
 	cmd.MarkFlagRequired("role") // cannot fail: the flag was just declared
 	return cmd
+}
+
+// needsAllHunts reports whether the server has rejected an organizer's token for its scope.
+func needsAllHunts(err error) bool {
+	rejection, ok := errors.AsType[*rest.Problem](err)
+	return ok && len(rejection.Errors) > 0 && rejection.Errors[0].Path == "all_hunts"
 }
 
 // createToken creates a judge or display token through its hunt, which needs no admin.

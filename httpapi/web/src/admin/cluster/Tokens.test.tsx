@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { at, example, expectAccessible, server } from '../../testing';
+import { at, example, expectAccessible, problem, server, user } from '../../testing';
 import { allowClusterPage, field, openConsole, press, shown } from '../../testing/console';
 
 const teacher = { id: 'tk-teacher', role: 'organizer', created_at: at(0) };
@@ -24,6 +24,24 @@ test.each([
   await press('Create');
 
   expect(server.bodies('POST /v1/tokens')).toEqual([{ role: 'organizer', ttl: '720h' }]);
+  expect(field('Sign-in link')).toHaveValue(`${origin}/admin#token=cairn_o_new`);
+});
+
+test('an organizer of every owner’s hunts needs a confirmation', async () => {
+  server.on('GET /v1/hunts', { hunts: [] });
+  server.on('GET /v1/cluster/site', example('GET /v1/cluster/site', { fixed: true }));
+  const errors = [{ path: 'all_hunts', detail: 'is required' }];
+  server.on('POST /v1/tokens', ({ body }) =>
+    body.all_hunts ? { ...teacher, token: 'cairn_o_new' } : problem(400, 'invalid', { errors }),
+  );
+  await openConsole('cluster/tokens');
+  await press('New token');
+
+  await press('Create');
+  expect(shown()).toContain('would read and change the hunts of every owner');
+  await user.click(field('Give access to the hunts of every owner'));
+  await press('Create');
+
   expect(field('Sign-in link')).toHaveValue(`${origin}/admin#token=cairn_o_new`);
 });
 

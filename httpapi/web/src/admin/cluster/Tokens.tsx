@@ -9,9 +9,10 @@ import { Dialog } from '../../ui/Dialog';
 import { Field } from '../../ui/Field';
 import { href } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
-import { api, body, useQuery, type Schemas } from '../data';
+import { api, asApiError, body, useQuery, UserError, type Schemas } from '../data';
 import { HuntSelect } from '../hunts/HuntSelect';
 import {
+  Checkbox,
   ConfirmAction,
   CopyButton,
   FormDialog,
@@ -162,6 +163,9 @@ function CreateDialog({ onCreated, onClose }: { onCreated: (token: Created) => v
   const [role, setRole] = useState<Role>('organizer');
   const [hunt, setHunt] = useState('');
   const [ttl, setTtl] = useState('720h');
+  // This is undefined until the server has asked for it, which it does if the cluster has owners.
+  const [allHunts, setAllHunts] = useState<boolean>();
+  const ofAllHunts = role === 'organizer' && !hunt;
   const scoped = role === 'organizer' || role === 'judge';
   const lifetimes = Object.entries(text.lifetimes).filter(([value]) => value || role !== 'join');
 
@@ -171,7 +175,15 @@ function CreateDialog({ onCreated, onClose }: { onCreated: (token: Created) => v
   }
   async function submit(key: string) {
     const token = { role, hunt: (scoped && hunt) || undefined, ttl: ttl || undefined };
-    onCreated(await body(api.POST('/v1/tokens', { params: { header: { 'Idempotency-Key': key } }, body: token })));
+    const params = { header: { 'Idempotency-Key': key } };
+    try {
+      const all_hunts = (ofAllHunts && allHunts) || undefined;
+      onCreated(await body(api.POST('/v1/tokens', { params, body: { ...token, all_hunts } })));
+    } catch (error) {
+      if (asApiError(error).problem.errors?.[0]?.path !== 'all_hunts') throw error;
+      setAllHunts(false);
+      throw new UserError(text.ownersHelp);
+    }
   }
   return (
     <FormDialog title={text.create} action={text.createAction} onSubmit={submit} onClose={onClose}>
@@ -195,6 +207,9 @@ function CreateDialog({ onCreated, onClose }: { onCreated: (token: Created) => v
           value={hunt}
           onChange={setHunt}
         />
+      )}
+      {ofAllHunts && allHunts !== undefined && (
+        <Checkbox label={text.allOwners} value={allHunts} onChange={setAllHunts} />
       )}
       <Select
         label={text.lifetime}
