@@ -145,8 +145,8 @@ func createToken(c *call, _ rest.None, in rest.NewToken) (*rest.TokenCreated, er
 	}
 
 	if in.Role == access.RoleOrganizer && in.Hunt == "" && !in.AllHunts && c.game.Metadata().State().HasOwners() {
-		return nil, problem.Invalid("all_hunts", "is required for an organizer without a hunt, because the token "+
-			"would read and change the hunts of every owner; a creator has only its own hunts")
+		return nil, problem.Invalid("all_hunts", "is required without a hunt, because the token would read and "+
+			"change the hunts of every owner; use --hunt or --all-hunts, or the role creator, which has only its own")
 	}
 
 	var t catalog.Token

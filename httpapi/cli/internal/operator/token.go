@@ -3,7 +3,6 @@ package operator
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -60,10 +59,6 @@ func tokenCreate(a *command.App) *cobra.Command {
 			}
 			in.Hunt = fsm.HuntID(hunt)
 			made, err := createToken(ctx, c, in)
-			if needsAllHunts(err) {
-				return command.Usagef("this cluster has owners, so --role organizer needs --hunt, or --all-hunts " +
-					"to read and change the hunts of every owner; --role creator has only its own hunts")
-			}
 			if err != nil {
 				return err
 			}
@@ -93,12 +88,6 @@ func tokenCreate(a *command.App) *cobra.Command {
 	command.KeyFileFlag(f, &a.Data.KeyFile)
 	cmd.MarkFlagRequired("role") // cannot fail: the flag was just declared
 	return cmd
-}
-
-// needsAllHunts reports whether the server has rejected an organizer's token for its scope.
-func needsAllHunts(err error) bool {
-	rejection, ok := errors.AsType[*rest.Problem](err)
-	return ok && len(rejection.Errors) > 0 && rejection.Errors[0].Path == "all_hunts"
 }
 
 // createToken creates a judge or display token through its hunt, which needs no admin.
