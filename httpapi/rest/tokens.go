@@ -98,7 +98,8 @@ type NewToken struct {
 	Name  string `json:"name,omitempty"`  // says who or what has the token; at most 100 bytes
 	Owner string `json:"owner,omitempty"` // the existing owner that a creator signs in as, or whose hunts a reader reads
 
-	// AllHunts confirms that an organizer gets every hunt. Once the cluster has owners, an organizer needs it or a hunt.
+	// AllHunts confirms that an organizer gets every hunt. Once the cluster has owners, an organizer needs it or
+	// a hunt.
 	AllHunts bool `json:"all_hunts,omitempty"`
 }
 

@@ -22,8 +22,8 @@ type Person struct {
 	Name string
 	// Role is admin, organizer, creator or empty.
 	Role string
-	// Incomplete means that UserInfo has failed, or that the claims cannot decide a rule of a higher role. Role may then
-	// be lower than the rules intend.
+	// Incomplete means that UserInfo has failed, or that the claims cannot decide a rule of a higher role. Role may
+	// then be lower than the rules intend.
 	Incomplete bool
 	// Doubt may explain a missing role. It is the zero value if the rules have seen all claims that they need.
 	Doubt Doubt

@@ -57,5 +57,6 @@ func undecided(rules []string, all, signed, info claims) (doubt Doubt) {
 func (c claims) withholds(name string) bool {
 	referred, _ := c["_claim_names"].(map[string]any)
 	outer, _, _ := strings.Cut(name, ".")
-	return referred[name] != nil || referred[outer] != nil || name == "groups" && c.matches("hasgroups=true")
+	hasGroups := name == "groups" && c.matches("hasgroups=true")
+	return referred[name] != nil || referred[outer] != nil || hasGroups
 }

@@ -16,7 +16,7 @@ func (c Config) dropUnverifiedEmail(trust bool, sources ...claims) (reason Doubt
 
 	for _, source := range sources {
 		switch {
-		case source["email"] == nil || verified(source) && c.vouchesFor(source):
+		case source["email"] == nil || (verified(source) && c.vouchesFor(source)):
 			continue
 		case denied:
 			reason = doubtUnverified

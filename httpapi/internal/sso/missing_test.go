@@ -93,7 +93,7 @@ func TestRulesThatNeverMatch(t *testing.T) {
 	} {
 		conf := Config{Issuer: googleIssuer, ClientID: "a", ClientSecret: "b", Creators: strings.Split(rules, "|")}
 		err := conf.Validate("https://example.org")
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: got %v, want %q", rules, err, want)
 		}
 	}

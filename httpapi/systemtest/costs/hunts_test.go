@@ -255,7 +255,7 @@ func (n *node) create(id string, doc object) *hunt {
 		"colleague": n.field(invitation, "id"), "invitation": n.field(invitation, "invitation"),
 		"webhook":    n.field(post("/webhooks", apitest.Organizer, `{"url":"https://example.org/hook"}`), "id"),
 		"adjustment": n.field(post("/teams/heavy/adjustments", apitest.Organizer, rest.AdjustTeam.Sample), "id"),
-		"id":         n.field(n.must("POST", "/v1/tokens", apitest.Admin, `{"role":"organizer","all_hunts":true}`), "id"),
+		"id":         n.field(n.must("POST", "/v1/tokens", apitest.Admin, rest.CreateToken.Sample), "id"),
 		"unused":     n.field(post("/media", apitest.Organizer, "No clue shows this file."), "id"),
 		"file":       "none", "pack": "none", "hunt_owner": "", "attachment": "none",
 		"owner": n.field(n.must("POST", "/v1/tokens", apitest.Admin, `{"role":"creator","name":"Bo"}`), "owner"),

@@ -67,7 +67,8 @@ func scrapeAddrs(c *cluster, dir string, addrs ...string) *prom {
 	config := filepath.Join(dir, "prometheus.yml")
 	text := "global: {scrape_interval: " + scrapeEvery + ", evaluation_interval: " + scrapeEvery + "}\n" +
 		"rule_files: [cairn-rules.yml]\n" +
-		"scrape_configs:\n  - job_name: cairn\n    static_configs: [{targets: [" + strings.Join(targets, ", ") + "]}]\n" +
+		"scrape_configs:\n  - job_name: cairn\n" +
+		"    static_configs: [{targets: [" + strings.Join(targets, ", ") + "]}]\n" +
 		"    authorization: {credentials: " + strconv.Quote(c.AdminToken()) + "}\n"
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
