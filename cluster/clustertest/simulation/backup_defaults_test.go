@@ -164,7 +164,8 @@ func TestFormerBucket(t *testing.T) {
 		defer func() { s.close() }()
 		s.must(os.RemoveAll(string(s.dir)))
 		s.reconfigure(former)
-		s.reconfigure(namedBucket{backup.Directory(scratch(t)), "s3://bucket/current"})
+		s.dir = backup.Directory(scratch(t))
+		s.reconfigure(namedBucket{s.dir, "s3://bucket/current"})
 		want := func(when string, named bool) {
 			t.Helper()
 			time.Sleep(time.Minute)
@@ -181,5 +182,6 @@ func TestFormerBucket(t *testing.T) {
 		s.stopNodes()
 		startAll(s.sim)
 		want("after a restart", false)
+		s.must(s.lacks(s.lineages()[0].Newest(), time.Now()))
 	})
 }
