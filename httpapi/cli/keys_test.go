@@ -37,5 +37,5 @@ func TestCorrectingAKey(t *testing.T) {
 	}
 
 	h := played()
-	h.run(0, "hunt import --into q "+h.file(sheet+"Sydney|Canberra\n"), `run "cairn hunt rejudge q".*right`)
+	h.run(0, "hunt import --into q "+h.file(sheet+"Sydney; Canberra\n"), `run "cairn hunt rejudge q".*right`)
 }

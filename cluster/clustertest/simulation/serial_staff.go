@@ -204,7 +204,13 @@ func (o *staff) addPause() {
 		s.Confirm()
 		return onlyErr(s.game.Hunts.EditPauses(ctx, s.Session, pause, false))
 	})
-	o.expect("the pauses", o.as, fsm.Pauses{pause}, func(_ context.Context, s *gameSession) (any, error) {
+
+	later := fsm.Pause{From: fsm.TimeOf(from.Add(2 * time.Minute)), Until: fsm.TimeOf(from.Add(3 * time.Minute))}
+	o.keyed("pause and freeze in one entry", o.as, func(ctx context.Context, s *gameSession, _ string) error {
+		s.Confirm()
+		return onlyErr(s.game.Hunts.Change(ctx, s.Session, &editor.Combined{Freeze: true, Pause: &later}))
+	})
+	o.expect("the pauses", o.as, fsm.Pauses{pause, later}, func(_ context.Context, s *gameSession) (any, error) {
 		return s.Hunt().Pauses, nil
 	})
 }
