@@ -26,6 +26,7 @@ const NOT_ACTIONS: [reason: string, calls: RegExp][] = [
   ['no press starts it', /^(offline\/|admin\/editor\/trial |player\/firstRequests )|\/release$/],
   ['the script of an interactive clue starts it', /^player\/page\/CluePage /],
   ['the outbox sends it like a guess', /^data\/outbox .*\/(start|hints|skips|purchases|media)$/],
+  ['the outbox repeats it by itself, which TakeBack.test.tsx tests', /^data\/outbox .*\/withdrawals$/],
 ];
 
 /** Returns the calls in a source file that are no GET. A part of a path that the code computes becomes "*". */

@@ -62,7 +62,6 @@ test('an invited creator makes a hunt, which the editor opens under the id that 
   const id = 'fractions-k7m2x9qa';
   server.on('POST /v1/hunts', ({ text }) => store({ ...JSON.parse(text), id }, 201));
   server.on('GET /v1/hunts', { hunts: [] });
-  server.allow('POST /v1/hunts/{hunt}/teams');
   allowHuntsPage();
   prepareEditor();
 
@@ -80,7 +79,7 @@ test('an invited creator makes a hunt, which the editor opens under the id that 
   await press('Make my hunt');
 
   expect(stored()).toMatchObject({ title: 'Fractions', clues: [{ answers: ['4'] }] });
-  expect(server.requests('POST /v1/hunts/{hunt}/teams').map(({ params }) => params.hunt)).toEqual([id, id]);
+  expect(server.last('POST /v1/hunts').query.teams).toBe('Foxes,Owls');
   expect(location.pathname).toBe(`/admin/h/${id}/build`);
   expect(textOf(document.querySelector('.console-hunt')!)).toContain('Fractions');
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { advance, expectAccessible, problem, screen, server, user, within } from '../../testing';
+import { advance, expectAccessible, networkError, problem, screen, server, user, within } from '../../testing';
 import { backend, clue, openApp, openTab, phone, PHOTO, press, screenText, sendPhoto } from '../../testing/player';
 
 const WITHDRAW = 'POST /v1/hunts/{hunt}/teams/{team}/withdrawals';
@@ -127,6 +127,36 @@ test('without a signal, the withdrawal takes the place of a submission whose out
   await phone.setOnline(true);
   expect(server.bodies(WITHDRAW).at(-1)).toEqual({ clue: 'cake', media: PHOTO });
   expect(screenText()).not.toContain('Being taken back');
+});
+
+test('a withdrawal whose response is lost is repeated until it succeeds, always with the same key', async () => {
+  server.on(WITHDRAW, networkError);
+  await openMission();
+  backend.holdMessages();
+  await sendPhoto();
+
+  await takeBack();
+  expect(screenText()).toContain('Being taken back');
+  await takeBack();
+
+  server.on(WITHDRAW, () => undefined);
+  await advance(60_000);
+  const keys = server.requests(WITHDRAW).map(({ headers }) => headers.get('Idempotency-Key'));
+  expect(keys.length).toBeGreaterThan(1);
+  expect([...new Set(keys)]).toEqual([expect.any(String)]);
+  expect(screenText()).not.toContain('Being taken back');
+});
+
+test('a rejected withdrawal of a queued photo does not hold back the queue', async () => {
+  server.on(WITHDRAW, problem(409, 'conflict'));
+  await openMission();
+  backend.holdMessages();
+  await sendPhoto();
+
+  await takeBack();
+  await advance(60_000);
+
+  expect(screenText()).not.toMatch(/Being taken back|to send/);
 });
 
 test('each queued photo has its picture, and a photo that did not count says so', async () => {
