@@ -6,6 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/japanese"
+
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm/game"
@@ -64,9 +68,12 @@ func TestKeyInAnotherFormThanTheOthers(t *testing.T) {
 		letters + "1 + 1?,3,4,5,2":            "choice: 1 + 1? [3/4/5] = 4 !guessed_answer",
 		letters + "Vitamin?,C,A,B,C":          "choice: Vitamin? [A/B/C] = B !guessed_answer",
 		numbers + "Vitamin?,C,A,B,C":          "choice: Vitamin? [A/B/C] = C",
-		numbers + "1 + 2?,4,3,2,2":            "choice: 1 + 2? [2/3/4] = 3",
+		numbers + "1 + 1?,4,3,2,2":            "choice: 1 + 1? [2/3/4] = 3 !guessed_answer",
+		numbers + "s,7,8,9,1\n1 + 2?,4,3,2,2": "choice: 1 + 2? [2/3/4] = 3",
 		numbers + "s,k,l,m,m\n1 + 2?,4,3,2,2": "choice: 1 + 2? [2/3/4] = 3 !guessed_answer",
 		texts + "Vitamin?,C,A,B,C":            "choice: Vitamin? [A/B/C] = C",
+
+		"Question,A,B,C,Correct number\nq,x,y,z,2\n1 + 2?,4,3,2,2": "choice: 1 + 2? [2/3/4] = 3",
 
 		"Vitamin? a) C b) A c) B\nAnswer: C": "choice: Vitamin? [A/B/C] = C !guessed_answer",
 		"Vitamin? a) C b) A c) B\nAnswer: c": "choice: Vitamin? [A/B/C] = B",
@@ -102,6 +109,47 @@ func TestMarkupThatIsTheSubjectStays(t *testing.T) {
 
 		"Question,Options,Answer\nBold?,<b>x</b>|<i>x</i>,A": "choice: Bold? [<b>x</b>/<i>x</i>] = <b>x</b>",
 	})
+}
+
+func TestTagThatIsAWordOfTheTaskStays(t *testing.T) {
+	const header = "Question,Answer\n"
+	checkLastRows(t, Options{}, map[string]string{
+		header + "What does <br> do?,break":                "What does <br> do? = break !unclear",
+		header + "<p>Sky?</p>,blue\nWhat is <b>?,bold":     "What is <b>? = bold !unclear",
+		header + "Look up. <br> Which color is it?,blue":   "Look up.  /  Which color is it? = blue",
+		header + "<p>Is it <b> red </b> or blue?</p>,blue": "Is it  red  or blue? = blue",
+	})
+}
+
+func TestMissingValuesAreMarked(t *testing.T) {
+	want := map[string]string{
+		"Question,A,B,Answer\nFish?,Cod,#REF!,A": "choice: Fish? [Cod/#REF!] = Cod !unclear",
+		"Question,Answer\n#VALUE!,cod":           "#VALUE! = cod !unclear",
+	}
+	for value := range strings.FieldsSeq("#N/A #DIV/0! #NAME? #NV #WERT! #¡VALOR! Err:502 ##### TBD tba TODO ???") {
+		want["Question,Answer\nWhich?,"+value] = "Which? = " + value + " !unclear"
+	}
+	for value := range strings.FieldsSeq("#FF0000 #MeToo todo") {
+		want["Question,Answer\nWhich?,"+value] = "Which? = " + value
+	}
+	checkLastRows(t, Options{}, want)
+}
+
+func TestGarbledRowsAreMarked(t *testing.T) {
+	for _, tt := range []struct {
+		encoding    encoding.Encoding
+		row, review string
+	}{
+		{charmap.Windows1251, "Столица России?,Москва", document.ReviewUnclear},
+		{japanese.ShiftJIS, "日本の首都は?,東京", document.ReviewUnclear},
+		{charmap.Windows1252, "Größe von «\u00a0Été…\u00a0»?,süß", ""},
+		{encoding.Nop, "Столица России?,Москва", ""},
+	} {
+		d := mustRead(t, encode(t, tt.encoding, "Question,Answer\nMoos?,cow\n"+tt.row)).Document
+		if d.Clues[0].Review != "" || d.Clues[1].Review != tt.review {
+			t.Errorf("%q became\n%s", tt.row, d.YAML())
+		}
+	}
 }
 
 func TestPowersAreNotBold(t *testing.T) {
@@ -213,6 +261,9 @@ func TestFractionsScaleAllPoints(t *testing.T) {
 	for source, want := range map[string]string{
 		table + "q;x;1.5\nr;y;3":                                    "3 6",
 		table + "q;x;1½\nr;y;1/2\ns;z;":                             "3 1 2",
+		table + "q;x;1.000\nr;y;2.000\ns;z;0.500":                   "2 4 1",
+		table + "q;x;2,000;Look;0,500":                              "4-1",
+		table + "q;x;500\nr;y;1000\ns;z;5\nt;w;":                    "500 1000 5 10unclear",
 		table + "q;x;0,25\nr;y;1":                                   "1 4",
 		table + "q;x;1;Look;0.5\nr;y;2;Ask;1":                       "2-1 4-2",
 		"Question;Answer\nSky? (1.5 marks);blue\nSea? (1 mark);wet": "3 2",
@@ -239,10 +290,12 @@ func TestFractionsScaleAllPoints(t *testing.T) {
 func TestRowWithoutAnswerInAQuiz(t *testing.T) {
 	const peru = "Name the capital of Peru."
 	checkLastRows(t, Options{}, map[string]string{
-		"Question,Answer\nMoos?,cow\nBarks?,dog\nPurrs?,cat\n" + peru + ",": peru + " !no_answer",
-		"Question,Answer\nMoos?,cow\n" + peru + ",":                         peru + " !no_answer",
-		"Question,Answer\nMoos?,cow\nName a fish.,\n" + peru + ",":          peru + " !no_answer",
-		"1. Moos?\nAnswer: cow\n2. Barks?\nAnswer: dog\n3. " + peru:         peru + " !no_answer",
+		"Question,Answer\nMoos?,cow\nBarks?,dog\nPurrs?,cat\n" + peru + ",":       peru + " !no_answer",
+		"Question,Answer\nMoos?,cow\n" + peru + ",":                               peru + " !no_answer",
+		"Question,Answer\nMoos?,cow\nName a fish.,\n" + peru + ",":                peru + " !no_answer",
+		"Question,Answer\nMoos?,cow\nName a fish.,\nName a bird.,\n" + peru + ",": peru + " !no_answer",
+		"Question,Answer\n" + peru + ",":                                          peru + " !no_answer",
+		"1. Moos?\nAnswer: cow\n2. Barks?\nAnswer: dog\n3. " + peru:               peru + " !no_answer",
 	})
 }
 

@@ -24,6 +24,7 @@ func TestTablesThatNeedNoQuestion(t *testing.T) {
 		"questionname,questiontext,A,B,Answer 1,Answer 2,answernumbering\nn,q,x,y,B,,123": "[y]",
 		"Question,Answer,Option 1,Option 2\nq,cow,bat,owl\nr,red,tan,sky\ns,one,two,six":  "[cow] [red] [one]",
 		"Who won?,Ada,Bo,Bo\nWho lost?,Cy,Di,Cy\nWho sang?,Ed,Flo,Flo":                    "[Bo] [Cy] [Flo]",
+		"15+15,30\n8-5,3\n3 x 4 =,12":                                                     "30 3 12",
 		"Topic,Opgave,Answer\nSport,Who won?,Ada":                                         "Ada",
 		"1,Who won?,Ada\n2,Who lost?,Cy\n3,Who sang?,Ed":                                  "Ada Cy Ed",
 	} {
@@ -36,6 +37,16 @@ func TestTablesThatNeedNoQuestion(t *testing.T) {
 	notes := report(mustRead(t, "Question,Answer,Remarks\nWho won?,Ada,too easy"))
 	if !strings.Contains(notes, "Remarks") {
 		t.Errorf("no note names the column: %s", notes)
+	}
+}
+
+func TestFlagBesideAnswersIsNoKey(t *testing.T) {
+	const table = "Question,Flag,Answer\nWhose flag is it?,🇫🇷,France"
+	for _, columns := range []map[string]schema.Meaning{nil, {"C": schema.Answer}} {
+		r := mustReadWith(t, table, Options{Choices: schema.Choices{Columns: columns}})
+		if accepted(r) != "France" || schema.Asks(r.Table) != (columns == nil) {
+			t.Errorf("%v: got the columns %s and the rows\n%s", columns, meanings(r), rowsOf(r))
+		}
 	}
 }
 

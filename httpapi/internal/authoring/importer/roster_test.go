@@ -84,6 +84,7 @@ func TestRosterColumns(t *testing.T) {
 		{"Name;Vorname;Verein;AK\nStein;Ada;OLV;W21", "family_name given_name ignore division", "Ada Stein/W21"},
 		{"NOM;Prénom;Classe\nROUX;Léa;6A", "family_name given_name division", "Léa ROUX/6A"},
 		{"Nombre,Apellido 1,Apellido 2\nAna,Gil,Paz", parts + " family_name", "Ana Gil Paz"},
+		{"Student Name,Class Level,Preferred Email\nAda,Senior,a@example.org", "name division ignore", "Ada/Senior"},
 		{"Cognome,Nome\nRossi,Ugo", "family_name given_name", "Ugo Rossi"},
 		{"Name,Surname\nAda Stone,Stone", "name ignore", "Ada Stone"},
 		{"Student's first name,studentLastName\nAda,Stone", parts, "Ada Stone"},

@@ -38,6 +38,7 @@ var rosterNames = map[schema.Meaning]string{
 	schema.Division: "division división divisione divisie divisão 部門",
 	// OE2010 calls the short name of a class "Short" and "Kurz".
 	someClass: "class classname category cat agegroup ageclass agecategory grade form yeargroup homeroom section " +
+		"classlevel gradelevel yearlevel klassenstufe " +
 		"short klasse kategorie altersklasse ak wertungsklasse wertung kurz clase categoría curso classe " +
 		"catégorie categoria klas categorie turma escalão クラス 組 学級 カテゴリー カテゴリ فئة صف فصل " +
 		"kategoria klasa категория класс 班级 组别 kelas",

@@ -107,6 +107,23 @@ func (c *Clue) readPoints(r FieldSet) {
 // hasFewPoints reports whether the source gives the clue points of the size of marks on a test.
 func (c *Clue) hasFewPoints() bool { return c.statedPoints > 0 && c.statedPoints < DefaultPoints }
 
+// usuallyHasManyPoints reports whether the rows with ten times the default points or more outnumber both those with
+// fewer and those that state none. No default suits a row beside them.
+func (b *Builder) usuallyHasManyPoints() bool {
+	var many, fewer, unstated int
+	for _, c := range b.Clues {
+		switch {
+		case c.row.Points == nil:
+			unstated++
+		case c.statedPoints >= 10*DefaultPoints:
+			many++
+		default:
+			fewer++
+		}
+	}
+	return many > max(fewer, unstated)
+}
+
 // maxScale is the highest factor by which points are multiplied. It suffices for two decimal places.
 const maxScale = 100
 

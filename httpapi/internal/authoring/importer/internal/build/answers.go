@@ -146,7 +146,7 @@ func (c *Clue) readChoice(r FieldSet, options, wrong []string, key string, kind 
 	} else if r.Settled {
 		read = keyReading{}
 	}
-	c.source.keyReading = read
+	c.source.keyReading, c.source.isNumbered = read, r.Numbered
 	c.addChoices(r, append(options, wrong...), right, kind)
 
 	if answered := OptionsWithText(r.One(schema.Answer), options); key != "" && answered != nil {

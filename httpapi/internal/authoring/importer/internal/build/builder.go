@@ -70,6 +70,7 @@ type Clue struct {
 
 	row         *rest.ImportRow // from which it was made, in a list or a table
 	needsAnswer bool            // the row is no plain line, even if it has no answer
+	mayAnswer   bool            // its table has a column for answers
 	lacksAnswer bool            // staff award it only because the row has no answer
 
 	optionsInPrompt bool // no option is known to be right, so the prompt lists them

@@ -31,6 +31,7 @@ type source struct {
 	mayHaveFraction bool     // an amount such as "1.500" was read as thousands
 
 	options    []string // of a choice; a blank one keeps the place of its label
+	isNumbered bool     // see FieldSet.Numbered
 	keyReading          // has only the right options if the source says plainly which they are
 }
 
@@ -53,17 +54,22 @@ func (s *source) labelForm() keyForm {
 
 // habits is what all clues show about the way in which their source is written.
 type habits struct {
-	keys         [asText + 1]int // counts the keys that can be read in only one form
-	hasFewPoints bool
-	lacksOptions bool // many answers are letters, whose options must be somewhere
+	keys          [asText + 1]int // counts the keys that can be read in only one form
+	provesNumbers bool            // a key can only be the number of an option, although the options are numbers too
+	isGarbled     bool            // see decode.Reader.Garbled
+	hasFewPoints  bool
+	lacksOptions  bool // many answers are letters, whose options must be somewhere
 }
 
 func (b *Builder) habits() (h habits) {
+	h.isGarbled = b.Garbled
 	letters := 0
 	for _, c := range b.Clues {
 		switch s := &c.source; {
 		case s.byLabel != nil && s.byText == nil:
 			h.keys[s.labelForm()]++
+			h.provesNumbers = h.provesNumbers ||
+				(s.labelForm() == asNumber && slices.ContainsFunc(s.options, decode.IsNumber))
 		case s.byLabel == nil && s.byText != nil:
 			h.keys[asText]++
 		case c.isAnsweredByLetter():
@@ -205,7 +211,9 @@ func (s *source) keyIsPlain(h habits) bool {
 	case labeledKey.MatchString(s.key): // in "B) Rome", the text must confirm the letter
 		return strings.HasPrefix(labeledKey.ReplaceAllString(s.key, "$2"), s.options[s.right[0]])
 	case form == asNumber: // among other keys, 2 may be an answer that the options lack
-		return 2*h.keys[asNumber] > all && (s.byText == nil || h.keys[asText] == 0)
+		// People who number options that are words may still write the answer itself where that is a number.
+		neverText := h.keys[asText] == 0 && (s.isNumbered || h.provesNumbers)
+		return 2*h.keys[asNumber] > all && (s.byText == nil || neverText)
 	}
 
 	// The key C may mean vitamin C, or the option that begins with "C)".

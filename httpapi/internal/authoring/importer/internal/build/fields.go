@@ -21,6 +21,7 @@ type FieldSet struct {
 	AsTyped  bool // texts are plain, not Markdown or HTML
 	FromZero bool // the first option has the number 0
 	Lettered bool // most keys in its column are letters
+	Numbered bool // the name of its column, or a template, says that keys are the numbers of options
 	Settled  bool // the key is known to be the numbers or letters of options
 
 	corrected bool   // the row was sent back, so only a semicolon separates its answers

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
@@ -58,6 +59,11 @@ var answerBetweenQuestions = regexp.MustCompile(`\?\s*(?:\([^()?]+\)|[^\s?]+(?: 
 // notation matches an answer that is not meant to be typed as it stands: a tolerance, alternatives, a
 // remark in brackets, or the letter of an option that is missing.
 var notation = regexp.MustCompile(`\+/?-|±|\pL{3} ?/ ?\pL{3}| (?:or|oder|ou) |(?:^|\s)[(\[].*[)\]]|^[a-dA-D]\)`)
+
+// missingValue matches what stands in the place of a value: an error of a spreadsheet in any language, such as #REF! or
+// #¡VALOR!, or a reminder to fill it in.
+var missingValue = regexp.MustCompile(`^(?:#[¡¿]?\p{Lu}[\p{Lu}/0_ .]+[!?]|#(?:N/[ABD]|NV|Н/Д|GETTING_DATA|#{3,})|` +
+	`(?:Err|Fehler): ?\d{3}|[(\[]?(?:(?i:tb[acd]|t\.b\.[acd]|fixme)|TODO|\?{2,})\.?[)\]]?)$`)
 
 // leftoverOptions matches an option that has swallowed the next one, or was cut within a bracket.
 var leftoverOptions = regexp.MustCompile(`\s[a-hA-H]\)\s|[(\[][^)\]]+$`)
@@ -139,10 +145,17 @@ func (c *Clue) isAnsweredByLetter() bool {
 	return len(c.source.answers) == 1 && OnlyLetters.MatchString(c.source.answers[0])
 }
 
+func exceedsASCII(text string) bool { return utf8.RuneCountInString(text) < len(text) }
+
 // suspicion returns a reason to review a clue whose texts were read as they are written, or "".
 func (c *Clue) suspicion(h habits) string {
 	task, answers := c.source.task, c.source.answers
 	if c.source.mayHaveFraction && h.hasFewPoints { // among 1 and 2 points, "1.500" is hardly 1500
+		return document.ReviewUnclear
+	}
+	texts := slices.Concat([]string{c.Title, task}, answers, c.source.options)
+	isGarbled := h.isGarbled && slices.ContainsFunc(texts, exceedsASCII)
+	if isGarbled || slices.ContainsFunc(texts, missingValue.MatchString) {
 		return document.ReviewUnclear
 	}
 	if task == "" && c.row == nil { // a flag may be anything, and may hide in its task

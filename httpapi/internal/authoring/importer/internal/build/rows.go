@@ -174,6 +174,8 @@ func (b *Builder) AddRow(n *decode.Node, fields FieldSet, item decode.ItemName, 
 	c.needsAnswer = kind != "" || len(c.row.Options) > 0 ||
 		slices.ContainsFunc(fields.Unsure, func(cell *decode.Node) bool { return decode.IsFilled(cell.Text) })
 
+	c.mayAnswer = len(fields.Cells[schema.Answer]) > 0
+
 	var p Place
 	isStop := b.takePlace(c, &p, fields, kind)
 	b.ApplyFields(c, &p, fields)
@@ -333,6 +335,7 @@ func (b *Builder) completeRows() {
 	}
 
 	points := cmp.Or(int64(b.Options.DefaultPoints), b.unstatedPoints())
+	isFarTooFew := b.Options.DefaultPoints == 0 && !b.Options.ForMerge && points > 0 && b.usuallyHasManyPoints()
 	notation := b.notation()
 	for i, id := range pairing.ImportedClueIDs(tasks) {
 		c := b.Clues[i]
@@ -348,6 +351,7 @@ func (b *Builder) completeRows() {
 		}
 		if b.Options.Points == 0 && c.row.Points == nil {
 			c.Defaulted("points")
+			c.doubt(isFarTooFew && len(c.Answers) > 0, document.ReviewUnclear)
 			if points == 1 && b.Options.DefaultPoints == 0 && !b.Options.ForMerge {
 				c.Note("got 1 point, because it states none and other rows have only a few")
 			}
@@ -376,7 +380,7 @@ func (b *Builder) unstatedPoints() int64 {
 		return 0
 	}
 
-	if b.making == Quiz && slices.ContainsFunc(b.Clues, (*Clue).hasFewPoints) {
+	if b.making == Quiz && slices.ContainsFunc(b.Clues, (*Clue).hasFewPoints) && !b.usuallyHasManyPoints() {
 		return 1
 	}
 
@@ -395,9 +399,9 @@ func (b *Builder) answerPlainRow(c *Clue, answered int) {
 	review := plainRows[b.making].review
 
 	// A riddle for a hiding place may well be a question. Among questions with answers, it is one that lacks its own.
-	// So is any row beside them, if riddles are only a guess.
+	// So is any row beside them, or with a blank cell for its answer, if riddles are only a guess.
 	expectsAnswers := 2*answered > len(b.Clues) || b.making == Walk
-	mayBeQuiz := b.Options.Making == "" && b.making == Riddles && 3*answered >= len(b.Clues)
+	mayBeQuiz := b.Options.Making == "" && b.making == Riddles && (3*answered >= len(b.Clues) || c.mayAnswer)
 	if c.needsAnswer || mayBeQuiz || (decode.IsQuestion(c.row.Task) && expectsAnswers) {
 		kind = answer.Staff
 		review = document.ReviewNoAnswer

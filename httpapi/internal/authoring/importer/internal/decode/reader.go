@@ -24,6 +24,8 @@ type Reader struct {
 	Notes  Notes
 	// MaxCells limits the rows times the columns of a table. 0 stands for MaxNodes.
 	MaxCells int
+	// Garbled means that a text was not UTF-8, and that what it became is in no Western language.
+	Garbled bool
 }
 
 // NewReader returns a reader that stops when ctx ends.
@@ -34,11 +36,15 @@ func NewReader(ctx context.Context) *Reader {
 // xmlEncoding matches the declaration of an encoding in XML. Programs declare UTF-8 and UTF-16 whatever they write.
 var xmlEncoding = regexp.MustCompile(`^(?:\s*<\?xml[^>]{0,100}encoding=["']([^uU"'][\w.:-]+))?`)
 
+// garbage matches four characters in a row that are neither ASCII nor the punctuation that Western texts pile up.
+var garbage = regexp.MustCompile(`[^\x00-\x7f\xa0«»…–—•·]{4}`)
+
 // DecodeText converts a file to UTF-8, with a note if letters may have changed.
 func (rd *Reader) DecodeText(data []byte) string {
 	declared := string(xmlEncoding.FindSubmatch(data)[1])
 	text, encoding := plaintext.Decode(data, declared)
 	if encoding == "windows-1252" && declared == "" && len(text) != len(data) {
+		rd.Garbled = rd.Garbled || garbage.MatchString(text)
 		rd.Notes.Add(WholeSource, "the text is not UTF-8, and was read as %s; "+
 			"if letters look wrong, save the file as UTF-8", Named("Windows-1252"))
 	} else if strings.Contains(text, "�") {

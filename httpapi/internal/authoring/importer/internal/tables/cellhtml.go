@@ -33,6 +33,10 @@ var (
 	// aboutHTML matches a text whose tags may be its subject, but not a link to index.html.
 	aboutHTML = regexp.MustCompile(`(?i)(?:^|[^./\w])(?:html|xml|css)\d?\b|\b(?:tags?|elements?|balises?) +<|> *-?tag`)
 
+	// tagAsWord matches a tag that stands in a sentence as a word does, as in "What does <br> do?"
+	tagAsWord = regexp.MustCompile(`(?i)(?:^|[\pL\pN,] |["'“„‘«(\x60])</?` + textElements + ` ?/?>` +
+		`(?:$|[ ?,.:"'“”’»)\x60])`)
+
 	elementName = regexp.MustCompile(`\w+`)
 )
 
@@ -54,11 +58,20 @@ func (t *Table) removeHTML() {
 		markup := slices.Clone(r.Cells)
 		for i, cell := range markup {
 			// Undeclared, a cell such as "<br>" is more likely an option than an empty text.
-			if text := textOfHTML(cell); text != cell && (t.declaresHTML || decode.IsFilled(text)) {
+			switch text := textOfHTML(cell); {
+			case text == cell, !t.declaresHTML && !decode.IsFilled(text):
+			case !t.declaresHTML && namesTags(cell):
+				t.Rows[n].mayBeHTML = true
+			default:
 				r.Cells[i], t.Rows[n].markup = text, markup
 			}
 		}
 	}
+}
+
+// namesTags reports whether the only HTML of a cell is tags that may be its subject.
+func namesTags(cell string) bool {
+	return !tagOrEntity.MatchString(tagAsWord.ReplaceAllString(cell, " "))
 }
 
 // restoreMarkup gives answers and options their HTML back where that is what a question is about. That is certain if
@@ -86,7 +99,7 @@ func (d *Layout) restoreMarkup(b *build.Builder, t *Table) {
 	for n, r := range d.Rows {
 		if hadHTML(r, answers) {
 			areMerged := mergesOptions(r)
-			d.Rows[n].mayBeHTML = !areMerged && !byProgram
+			d.Rows[n].mayBeHTML = r.mayBeHTML || (!areMerged && !byProgram)
 			for _, i := range answers {
 				if i < len(r.Cells) && (areMerged || !byProgram) {
 					r.Cells[i] = r.markup[i]

@@ -253,6 +253,7 @@ func (d *Layout) findMarks(options []int) []int {
 
 // settleNames replaces the preliminary meanings of names.
 func (d *Layout) settleNames() {
+	d.doubtFlags()
 	if options, key := d.findQuiz(); key >= 0 {
 		d.readAsQuiz(options, key)
 	} else if marks := d.With(schema.RightOption); len(marks) < 2 || len(marks) != len(d.With(schema.Option)) {
@@ -266,6 +267,17 @@ func (d *Layout) settleNames() {
 	d.Doubt(d.With(schema.SomeAnswer, schema.CorrectAnswer, schema.CorrectMark))
 	d.Set(d.With(schema.SomeSolution, schema.SomePlace), schema.Solution)
 	d.Set(d.With(schema.Unused), schema.Ignore)
+}
+
+// doubtFlags takes "Flag" for no answer beside a column of answers. It may be that of a country, and part of the task.
+func (d *Layout) doubtFlags() {
+	hasAnswers := d.Has(schema.SomeAnswer, schema.CorrectAnswer, schema.CorrectMark, schema.RightOption) ||
+		slices.ContainsFunc(d.With(schema.Answer), func(i int) bool { return d.Chosen[i] })
+	for _, i := range d.With(schema.Answer) {
+		if hasAnswers && strings.Contains(strings.ToLower(d.Names[i]), "flag") {
+			d.Doubt([]int{i})
+		}
+	}
 }
 
 // votes counts the ways in which the key of a quiz can be read.

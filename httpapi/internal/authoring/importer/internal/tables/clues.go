@@ -36,6 +36,7 @@ func Convert(b *build.Builder, t *Table) error {
 		return nil
 	}
 	d.restoreMarkup(b, t)
+	d.clarifyDecimals()
 	return addRows(b, d)
 }
 
@@ -56,6 +57,27 @@ func (d *Layout) separatorsIn(rows []Row) (found []string) {
 	return found
 }
 
+// threePlaces matches an amount such as "1.000", which may have thousands or decimal places.
+var threePlaces = regexp.MustCompile(`^\d{1,3}[.,]\d{3}$`)
+
+// clarifyDecimals gives points and prices a fourth decimal place, so that they are not read as thousands, if one such
+// as "0.500" shows that the table writes three.
+func (d *Layout) clarifyDecimals() {
+	columns := d.With(schema.Points, schema.HintCost)
+	isFraction := func(cell string) bool { return threePlaces.MatchString(cell) && cell[0] == '0' }
+	if !slices.ContainsFunc(d.Rows, func(r Row) bool { return slices.ContainsFunc(r.Pick(columns), isFraction) }) {
+		return
+	}
+
+	for _, r := range d.Rows {
+		for _, i := range columns {
+			if threePlaces.MatchString(r.Cell(i)) {
+				r.Cells[i] = r.Cell(i) + "0"
+			}
+		}
+	}
+}
+
 // addRows adds a clue for each row that is no heading.
 func addRows(b *build.Builder, d *Layout) error {
 	fromZero := d.Has(schema.RightIndex) || slices.ContainsFunc(d.With(schema.Option), d.isNumberZero)
@@ -67,6 +89,8 @@ func addRows(b *build.Builder, d *Layout) error {
 	keys := d.With(schema.RightOption)
 	isSettled := len(keys) > 0 && (d.Chosen[keys[0]] || (len(keys) > 1 && len(keys) == len(d.With(schema.Option))))
 	isLettered := len(keys) == 1 && d.Content(keys[0]).Share(decode.HasDigit) <= 0.5
+	isNumbered := fromZero || d.Has(schema.TimeLimit) ||
+		(len(keys) > 0 && d.headers[keys[0]].Meaning == schema.RightOption)
 
 	// Templates number their rows in advance, and may fill in a time limit.
 	var relevant []int
@@ -107,7 +131,7 @@ func addRows(b *build.Builder, d *Layout) error {
 
 		fields.Guessed = fields.Guessed || d.isShifted(r, slices.Max(relevant))
 		fields.AsTyped = true
-		fields.FromZero, fields.Settled, fields.Lettered = fromZero, isSettled, isLettered
+		fields.FromZero, fields.Settled, fields.Lettered, fields.Numbered = fromZero, isSettled, isLettered, isNumbered
 		if separator := b.Options.Choices.Separator; separator != "" {
 			fields.Replace(schema.Separator, separator)
 		}

@@ -48,7 +48,7 @@ type Row struct {
 	Cells []string
 
 	markup    []string // the cells before their HTML was removed, if they had any
-	mayBeHTML bool     // they have it again, although a program may have written it
+	mayBeHTML bool     // they still have HTML, although a program may have written it
 
 	sheet workbook.Row    // the same row with its formatting, if it is from a workbook
 	Doubt message.Message // what the organizer should check because of that formatting

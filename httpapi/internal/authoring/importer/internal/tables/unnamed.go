@@ -1,7 +1,9 @@
 package tables
 
 import (
+	"regexp"
 	"slices"
+	"strings"
 
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
@@ -15,6 +17,14 @@ import (
 const minEvidence = 3
 
 func asks(c Content) bool { return c.Share(isAsking) > 0.5 }
+
+// calculation matches a task such as "15+15" or "3 x 4 =".
+var calculation = regexp.MustCompile(`^[\d ().,]+(?:[-−+*×x/÷:][\d ().,]+)+(?:= ?)?$`)
+
+// areCalculations reports whether all cells are calculations, and not dates, times, ranges or sizes.
+func areCalculations(c Content) bool {
+	return c.Share(calculation.MatchString) == 1 && strings.ContainsAny(strings.Join(c.Cells, ""), "+*×÷=")
+}
 
 // readWithoutHeader recognizes the two layouts that need no header: a question and its answer, and a question, its
 // options and the text or the letter of the right option. A number could be points, or count from 0.
@@ -31,7 +41,8 @@ func (d *Layout) readWithoutHeader() {
 		return !byLetter && build.OptionsWithText(r.Cell(key), r.Pick(options)) == nil
 	}
 	isQuiz := len(options) > 1 && !slices.ContainsFunc(d.Sample, lacksKey)
-	isList := len(options) == 0 && isAsking(d.Rows[0].Cell(task)) && asks(d.Content(task))
+	areQuestions := isAsking(d.Rows[0].Cell(task)) && asks(d.Content(task))
+	isList := len(options) == 0 && (areQuestions || areCalculations(d.Content(task)))
 	if d.isPlain = isQuiz || isList; d.isPlain {
 		d.Set(numbers, schema.Ignore)
 		d.Set([]int{task}, schema.Prompt)
