@@ -13,13 +13,14 @@ import (
 )
 
 // Param describes a field of an endpoint's Params. The field has the tag path or query with the
-// parameter's name, and may have the tags enum, max, default and required. A query parameter is a
-// string, bool, *bool, int or time.Time, and is absent if it is zero. The field's comment is its
-// description in the OpenAPI document; the parameters that many endpoints share need none.
+// parameter's name, and may have the tags enum, max, default, required and nonempty. A query
+// parameter is a string, bool, *bool, int or time.Time, and is absent if it is zero. The field's comment
+// is its description in the OpenAPI document; the parameters that many endpoints share need none.
 type Param struct {
 	Name     string
 	InPath   bool
 	Required bool
+	NonEmpty bool // an empty value is an error, instead of being absent
 	Enum     []string
 	Max      int    // of an int, whose minimum is 1
 	Default  string // what the server assumes if it is absent
@@ -101,12 +102,12 @@ type HuntsParams struct {
 	// counts too.
 	Search string `query:"search"`
 	// Only hunts in this state.
-	State string `query:"state" enum:"draft,open,paused,closed"`
+	State string `query:"state" enum:"draft,open,paused,closed" nonempty:"true"`
 	// Only the runs of this series, which has the id of its first run.
-	Series fsm.HuntID `query:"series"`
+	Series fsm.HuntID `query:"series" nonempty:"true"`
 	// KEY:VALUE. Only hunts that the caller organizes or reads, and whose meta has this string, number or boolean in
 	// that field.
-	Meta string `query:"meta"`
+	Meta string `query:"meta" nonempty:"true"`
 	// Only the hunts of the owner with this id. It needs the role admin.
 	Owner string `query:"owner"`
 	// By id, which is the default, or first the hunt that was last created or restored.
@@ -136,6 +137,7 @@ func paramsOf(t reflect.Type) (params []Param) {
 		p := Param{
 			Name:     f.Tag.Get("query"),
 			Required: f.Tag.Get("required") == "true",
+			NonEmpty: f.Tag.Get("nonempty") == "true",
 			Default:  f.Tag.Get("default"),
 			Struct:   t,
 			Field:    f,

@@ -18,7 +18,7 @@ var GetHuntTimeline = declare[HuntTimelineParams, None, HuntTimeline](Operation{
 // HuntTimelineParams are the parameters of GetHuntTimeline.
 type HuntTimelineParams struct {
 	Hunt        fsm.HuntID  `path:"hunt"`
-	Team        fsm.TeamID  `query:"team"` // Only this team's events.
+	Team        fsm.TeamID  `query:"team" nonempty:"true"` // Only this team's events.
 	PageSize    int         `query:"page_size"`
 	PageToken   string      `query:"page_token"`
 	Consistency Consistency `query:"consistency"`

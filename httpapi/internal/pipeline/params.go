@@ -39,6 +39,9 @@ func (c *Call) DecodeParams(v any) error {
 		if p.InPath {
 			text = c.Param(p.Name)
 		} else if text == "" {
+			if p.NonEmpty && query.Has(p.Name) {
+				return problem.Invalid(p.Name, "must not be empty")
+			}
 			continue
 		}
 		if err := decodeParam(p, text, fields.Field(i)); err != nil {

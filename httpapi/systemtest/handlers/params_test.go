@@ -72,3 +72,28 @@ func TestQueriesThatWouldBeIgnored(t *testing.T) {
 		s.must(t, nil, "GET", path, apitest.Organizer, "")
 	}
 }
+
+// A backend whose variable is unset must not get the hunts or the events of its other customers.
+func TestEmptyFiltersAreRejected(t *testing.T) {
+	s := newServer(t)
+	s.withMaze(t)
+	for path, name := range map[string]string{
+		"/v1/hunts?meta=":               "meta",
+		"/v1/hunts?meta":                "meta",
+		"/v1/hunts?series=":             "series",
+		"/v1/hunts?state=&order=newest": "state",
+		"/v1/hunts/maze/timeline?team=": "team",
+	} {
+		a := s.do(t, "GET", path, apitest.Organizer, "")
+		if a.status != 400 || !strings.Contains(a.body, name+": must not be empty") {
+			t.Errorf("%s: %d %s", path, a.status, a.body)
+		}
+	}
+
+	for _, path := range []string{
+		"/v1/hunts?search=&owner=&order=&page_token=", "/v1/hunts/maze/timeline?page_token=",
+		rest.ListHunts.URL(rest.HuntsParams{}), rest.GetHuntTimeline.URL(rest.HuntTimelineParams{Hunt: "maze"}),
+	} {
+		s.must(t, nil, "GET", path, apitest.Organizer, "")
+	}
+}
