@@ -134,14 +134,23 @@ func (s *Service) diagnose(st *controller.State) (warnings []condition.Warning) 
 		s.noteExpiry(st, stored.Creator, &p)
 		lasts := p.Failure != "" && s.meta.Now()-p.FailingSince >= fsm.Time(warnAfter.Microseconds())
 		if lasts || stored.Stopped {
-			warnings = append(warnings, condition.WebhookFailing.WarnOfHunt(h.ID,
-				"Webhook %s of hunt %s has been failing since %v: %s.", stored.ID, h.ID, p.FailingSince, p.Failure))
+			warnings = append(warnings, failureWarning(&stored, h.ID, &p))
 		}
 		if len(warnings) == maxWarnings {
 			break
 		}
 	}
 	return warnings
+}
+
+// failureWarning describes a failing webhook. It ignores hunt if the webhook covers a series.
+func failureWarning(w *catalog.Webhook, hunt fsm.HuntID, p *Progress) condition.Warning {
+	if w.Series != "" {
+		return condition.WebhookFailing.Warn("Webhook %s for all runs of series %s has been failing since %v: %s.",
+			w.ID, w.Series, p.FailingSince, p.Failure)
+	}
+	return condition.WebhookFailing.WarnOfHunt(hunt, "Webhook %s of hunt %s has been failing since %v: %s.",
+		w.ID, hunt, p.FailingSince, p.Failure)
 }
 
 // noteExpiry makes p show a failure if the webhook's creator has expired.

@@ -455,6 +455,23 @@ func TestWebhookStopsWhenGone(t *testing.T) {
 	})
 }
 
+func TestWebhookWarningNamesTheSeries(t *testing.T) {
+	withWebhook(t, 0, `["clue.solved"]`, func(t *testing.T, h *hookTest) {
+		h.setResponse(always(http.StatusGone))
+		h.book("monday")
+		h.solve(h.book("tuesday"), "red", "gate", "iron")
+		h.call("POST", "/hunts/city/state?confirm=true", `{"state": "closed"}`, nil)
+		time.Sleep(20 * time.Second)
+
+		var status json.RawMessage
+		h.call("GET", "/cluster", "", &status)
+		want := "Webhook " + h.hook.ID + " for all runs of series city has been failing"
+		if !strings.Contains(string(status), want) || strings.Contains(string(status), `"hunt":"monday"`) {
+			t.Errorf("the status is %s", status)
+		}
+	})
+}
+
 func TestFailureOfOwnersWebhookIsNoWarning(t *testing.T) {
 	withWebhook(t, 0, `["clue.solved"]`, func(t *testing.T, h *hookTest) {
 		var creator rest.TokenCreated
