@@ -37,7 +37,8 @@ type HuntTimeline struct {
 	// each again with the parameter team.
 	ChangedTeams []fsm.TeamID `json:"changed_teams,omitempty"`
 	// ScoresChanged means that an edit, a falling value or the deletion of a visitor may have changed scores without an
-	// event. Read the leaderboard again, with strong consistency. It is set only without has_more.
+	// event. Read them with listTeams and strong consistency, because the leaderboard lacks hidden, disqualified and
+	// test teams. It is set only without has_more.
 	ScoresChanged bool `json:"scores_changed,omitempty"`
 }
 

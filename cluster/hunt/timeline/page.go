@@ -34,7 +34,7 @@ type Page struct {
 	// Restarted means that events before the request's position have changed or are lost. The page is then the first.
 	Restarted bool
 	// ScoresChanged means that scores may have changed without an event. It is reported only without More, so that a
-	// client with a backlog reads the leaderboard once.
+	// client with a backlog reads the scores once.
 	ScoresChanged bool
 }
 
@@ -128,7 +128,7 @@ func (s *Service) readPage(
 	changed := q.After.outdated || r.otherVersion ||
 		(!first && (next.scores != q.After.scores || next.departed != q.After.departed))
 
-	// While an edit is on its way to the partitions, the leaderboard that the client now reads may still precede it.
+	// While an edit is on its way to the partitions, the scores that the client now reads may still precede it.
 	// The change is then reported again.
 	next.outdated = r.otherVersion || (changed && r.more)
 	return &Page{Events: r.events, Next: next, More: r.more, ScoresChanged: changed && !r.more}, nil

@@ -3,6 +3,7 @@ package handlers
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http/httptest"
 	"slices"
 	"strings"
@@ -108,6 +109,35 @@ func TestTimelineHasEveryChange(t *testing.T) {
 		h.organize("DELETE", "/teams/red", "")
 		h.add("red")
 		c.want("blue 0 deleted 0", "red 0 deleted 0", "red 1 registered 0")
+	})
+}
+
+func TestReaderGetsChangedScoresOfAllTeams(t *testing.T) {
+	const clues = `"clues":[{"id":"a","points":%d,"answers":["x"],"scoring":{"curve":"linear","minimum":1,"decay":10}}]`
+	withTimedHunt(t, fmt.Sprintf(clues, 100), func(t *testing.T, h *timedHunt) {
+		var reader struct {
+			Token string `json:"token"`
+		}
+		h.must(t, &reader, "POST", "/v1/tokens", apitest.Admin, `{"role":"reader","name":"Warehouse"}`)
+		h.add("active", "hidden", "disqualified")
+		h.organize("POST", "/teams", `{"id":"test","name":"Test","kind":"test"}`)
+		h.organize("POST", "/freeze", `{}`)
+		h.at("1m")
+		h.solve("a", "active", "hidden", "disqualified", "test")
+		h.organize("PATCH", "/teams/hidden", `{"status":"hidden"}`)
+		h.organize("PATCH", "/teams/disqualified", `{"status":"disqualified"}`)
+		h.update(fmt.Sprintf(clues, 500))
+
+		var list rest.Teams
+		h.get(&list, "/teams?consistency=strong&page_token=", reader.Token)
+		scores := map[fsm.TeamID]int64{}
+		for _, team := range list.Teams {
+			scores[team.ID] = team.Score
+		}
+		want := map[fsm.TeamID]int64{"active": 500, "hidden": 500, "disqualified": 500, "test": 500}
+		if !maps.Equal(scores, want) {
+			t.Errorf("got %v, want %v", scores, want)
+		}
 	})
 }
 

@@ -42,7 +42,7 @@ fails, the command continues on another. A reset event reports that events were 
 With --timeline, print every event of every team instead, from the first on and without gaps.
 --cursor keeps the position in a file, and the next call continues there. Three further lines
 say what to read again: restarted (discard the earlier events), changed_teams (their earlier
-events) and scores_changed (the leaderboard).`,
+events) and scores_changed (the list of teams, which has their scores).`,
 		Example: `  cairn events lighthouse --type submission -o json | jq 'select(.data.verdict == "correct")'
   cairn events lighthouse --type notice --count 1
   cairn events lighthouse --cursor lighthouse.cursor --once -o json >> events.ndjson`,
