@@ -141,6 +141,24 @@ func TestReaderGetsChangedScoresOfAllTeams(t *testing.T) {
 	})
 }
 
+func TestTimelineOmitsRemovedEvents(t *testing.T) {
+	withTimedHunt(t, twoRiddles, func(t *testing.T, h *timedHunt) {
+		c := h.follow("")
+		c.want()
+		h.add("red", "blue")
+		h.solve("a", "red", "blue")
+		h.organize("PATCH", "/teams/red", `{"name":"Foxes"}`)
+		h.organize("POST", "/teams/red/reset", "")
+		h.organize("DELETE", "/teams/blue", "")
+		c.want("blue 0 deleted 0", "red 1 registered 0", "red 2 updated 0", "red 3 reset 0")
+
+		h.organize("DELETE", "", "")
+		if a := h.try("GET", "/timeline?page_token="+c.token, ""); a.status != 404 {
+			t.Errorf("a deleted hunt: %d %s", a.status, a.body)
+		}
+	})
+}
+
 func TestTimelineOfThePast(t *testing.T) {
 	withTimedHunt(t, twoRiddles, func(t *testing.T, h *timedHunt) {
 		c := h.follow("")

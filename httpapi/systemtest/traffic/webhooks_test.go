@@ -455,6 +455,29 @@ func TestWebhookStopsWhenGone(t *testing.T) {
 	})
 }
 
+func TestWebhookOmitsRemovedEvents(t *testing.T) {
+	withWebhook(t, 0, `["clue.solved", "team.changed"]`, func(t *testing.T, h *hookTest) {
+		h.setResponse(always(http.StatusServiceUnavailable))
+		for _, id := range []string{"reset", "deleted", "gone"} {
+			h.solve(h.book(id), "red", "gate", "iron")
+		}
+		time.Sleep(5 * time.Second)
+		h.call("POST", "/hunts/reset/teams/red/reset", "", nil)
+		h.call("DELETE", "/hunts/deleted/teams/red", "", nil)
+		h.call("DELETE", "/hunts/gone", "", nil)
+		time.Sleep(5 * time.Second)
+
+		h.setResponse(nil)
+		time.Sleep(2 * time.Minute)
+		events, _ := h.await(2)
+		for _, e := range events { // each run has the name of the change that it should report
+			if string(e.Data.Change) != string(e.Data.Hunt) {
+				t.Errorf("received %+v", e)
+			}
+		}
+	})
+}
+
 func TestWebhookWarningNamesTheSeries(t *testing.T) {
 	withWebhook(t, 0, `["clue.solved"]`, func(t *testing.T, h *hookTest) {
 		h.setResponse(always(http.StatusGone))
