@@ -119,14 +119,15 @@ func TestReaderGetsChangedScoresOfAllTeams(t *testing.T) {
 			Token string `json:"token"`
 		}
 		h.must(t, &reader, "POST", "/v1/tokens", apitest.Admin, `{"role":"reader","name":"Warehouse"}`)
-		h.add("active", "hidden", "disqualified")
-		h.organize("POST", "/teams", `{"id":"test","name":"Test","kind":"test"}`)
+		h.add("active", "hidden", "disqualified", "test")
+		h.organize("PATCH", "/teams/test", `{"kind":"test"}`)
 		h.organize("POST", "/freeze", `{}`)
 		h.at("1m")
 		h.solve("a", "active", "hidden", "disqualified", "test")
 		h.organize("PATCH", "/teams/hidden", `{"status":"hidden"}`)
 		h.organize("PATCH", "/teams/disqualified", `{"status":"disqualified"}`)
 		h.update(fmt.Sprintf(clues, 500))
+		h.at("2m") // the timeline withholds the events of the current instant
 
 		var list rest.Teams
 		h.get(&list, "/teams?consistency=strong&page_token=", reader.Token)
@@ -134,9 +135,17 @@ func TestReaderGetsChangedScoresOfAllTeams(t *testing.T) {
 		for _, team := range list.Teams {
 			scores[team.ID] = team.Score
 		}
-		want := map[fsm.TeamID]int64{"active": 500, "hidden": 500, "disqualified": 500, "test": 500}
-		if !maps.Equal(scores, want) {
-			t.Errorf("got %v, want %v", scores, want)
+		var page rest.HuntTimeline
+		h.get(&page, "/timeline", reader.Token)
+		lastEvents := map[fsm.TeamID]int64{}
+		for _, e := range page.Events {
+			lastEvents[e.Team] = e.Score
+		}
+
+		// The play of a test team does not count.
+		want := map[fsm.TeamID]int64{"active": 500, "hidden": 500, "disqualified": 500, "test": 0}
+		if !maps.Equal(scores, want) || !maps.Equal(lastEvents, want) {
+			t.Errorf("the list has %v and the timeline %v, want %v", scores, lastEvents, want)
 		}
 	})
 }

@@ -471,7 +471,7 @@ func TestWebhookOmitsRemovedEvents(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		events, _ := h.await(2)
 		for _, e := range events { // each run has the name of the change that it should report
-			if string(e.Data.Change) != string(e.Data.Hunt) {
+			if e.Data.Change != string(e.Data.Hunt) {
 				t.Errorf("received %+v", e)
 			}
 		}
