@@ -215,6 +215,21 @@ test('a guess waits for a socket that is being replaced, unless a deadline is ne
   expect(server.answers()).toEqual(['one', 'two']);
 });
 
+test('a guess of an earlier page is delayed although no attempt has failed, so that its verdict is shown', async () => {
+  const earlier = open({ awaitSocket: () => new Promise(() => {}) });
+  await earlier.add('one');
+  earlier.close();
+
+  const { outbox, add } = open();
+  await add('two');
+  await settle();
+
+  expect(outbox.state.get().entries).toMatchObject([
+    { status: 'accepted', delayed: true },
+    { status: 'accepted', delayed: false },
+  ]);
+});
+
 describe('a cooldown', () => {
   function coolDown(ms: number) {
     const end = Date.now() + ms;

@@ -129,6 +129,8 @@ export class Outbox {
   private readonly table: EntryTable;
   private readonly sender: Task;
   private readonly notifyTabs: (added: boolean) => void;
+  /** The keys that predate this page. Their guesses are delayed even if no attempt has failed. */
+  private readonly inherited: Promise<Set<string>>;
   private failures = 0;
   /** Whether to try a held action before its wait ends. */
   private early = false;
@@ -138,6 +140,7 @@ export class Outbox {
 
   constructor(private readonly options: OutboxOptions) {
     this.table = new EntryTable(options.owner);
+    this.inherited = this.table.list().then((entries) => new Set(entries.map(({ key }) => key)));
     this.sender = new Task(() => this.drainExclusively(), options.stopped);
     // Every tab tries to send a new guess, because the one that added it may be closed first.
     const changed = (added: boolean) => void this.reload().then(() => (added ? this.sender.run() : undefined));
@@ -492,6 +495,7 @@ export class Outbox {
     const stamp = entry.receipt?.stamp ?? acceptance.receipt;
     const receipt = { at, restoredAt: restoredAt(server), solves, withoutTask, stamp };
     await this.table.update(entry.key, {
+      ...((await this.inherited).has(entry.key) && { delayed: true }),
       status: 'accepted',
       result,
       receipt,
