@@ -319,7 +319,9 @@ func (n *Node) warnings() []condition.Warning {
 	warnings = append(warnings, n.replicas.Warnings()...)
 	warnings = append(warnings, n.oldImageWarnings()...)
 	warnings = append(warnings, n.admin.Warnings()...)
-	warnings = append(warnings, n.hooks.Warnings()...)
+	for _, w := range n.hooks.FailingWebhooks() {
+		warnings = append(warnings, condition.WebhookFailing.WarnOfHunt(w.Hunt, "%s", w.Description))
+	}
 	warnings = append(warnings, n.retentionWarnings()...)
 	if n.conf.Warnings != nil {
 		warnings = append(warnings, n.conf.Warnings()...)

@@ -24,7 +24,6 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/condition"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -263,8 +262,14 @@ type Hooks interface {
 	LacksMemory() bool
 	// OverdueHunt returns a hunt with data that this node should have erased by now, or "". It must not block.
 	OverdueHunt() fsm.HuntID
-	// Warnings returns the application's other conditions on this node. It must not block.
-	Warnings() []condition.Warning
+	// FailingWebhooks returns the operator's webhooks whose events do not arrive. It must not block.
+	FailingWebhooks() []FailingWebhook
+}
+
+// FailingWebhook describes a webhook whose events do not reach its receiver.
+type FailingWebhook struct {
+	Hunt        fsm.HuntID // empty if the webhook covers all runs of a series
+	Description string     // a sentence for the operator
 }
 
 // Preparation lets commands that were forwarded in one batch share their waits,

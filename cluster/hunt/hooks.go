@@ -6,7 +6,6 @@ import (
 	"log/slog"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/condition"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
@@ -264,8 +263,8 @@ func (k *hooks) Maintain(ctx context.Context) {
 // OverdueHunt implements engine.Hooks.
 func (k *hooks) OverdueHunt() fsm.HuntID { return k.privacy.OverdueHunt() }
 
-// Warnings implements engine.Hooks.
-func (k *hooks) Warnings() []condition.Warning { return k.webhooks.Warnings() }
+// FailingWebhooks implements engine.Hooks.
+func (k *hooks) FailingWebhooks() []engine.FailingWebhook { return k.webhooks.Warnings() }
 
 // Query implements engine.Hooks.
 func (k *hooks) Query(ctx context.Context, view engine.ViewFunc, query []byte) (resp []byte, _ error) {

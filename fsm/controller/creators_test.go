@@ -42,7 +42,8 @@ func TestOrganizersClosedHuntsAndRunsLeaveRoom(t *testing.T) {
 	o.overLimit(fsm.ReasonTokenHunts, o.byOrganizer("more", 0))
 
 	for i := range 2 * catalog.MaxCreatedHunts {
-		if run := o.must(o.byOrganizer(fmt.Sprint("run", i), first.Incarnation)).Hunt; run.Budget != catalog.DefaultBudget {
+		run := o.must(o.byOrganizer(fmt.Sprint("run", i), first.Incarnation)).Hunt
+		if run.Budget != catalog.DefaultBudget {
 			t.Errorf("run %d has a budget of %d bytes", i, run.Budget)
 		}
 	}

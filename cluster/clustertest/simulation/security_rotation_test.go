@@ -289,7 +289,8 @@ func TestJoinDuringRotation(t *testing.T) {
 		if b, err := s.begin(lead, false); err != nil || len(b.JoinTokens) != 1 {
 			t.Fatalf("began %+v, %v", b, err)
 		}
-		if _, _, err := s.live(lead).Auth().CreateToken(t.Context(), noAct, auth.NewToken{Role: "join"}); fsm.KindOf(err) != fsm.Conflict {
+		join := auth.NewToken{Role: "join"}
+		if _, _, err := s.live(lead).Auth().CreateToken(t.Context(), noAct, join); fsm.KindOf(err) != fsm.Conflict {
 			t.Errorf("a join token during the rotation: %v", err)
 		}
 		s.nodes = append(s.nodes, &simNode{name: "n3", data: t.TempDir() + "/data", via: "n0"})

@@ -27,8 +27,8 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/media"
-	"cairn/cluster/internal/replica"
 	"cairn/cluster/hunt/webhook"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/store"
 )

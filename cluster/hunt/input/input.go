@@ -3,10 +3,11 @@
 package input
 
 import (
-	"cairn/fsm"
-	"cairn/fsm/message"
 	"errors"
 	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/message"
 )
 
 // FieldError is an Invalid error that names the offending field of a request.

@@ -2,10 +2,10 @@ package webhook
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"time"
 
-	"cairn/cluster/condition"
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/fsm"
@@ -110,7 +110,7 @@ func (s *Service) mayDeliver(st *controller.State, w *catalog.Webhook) bool {
 func inTrash(w *catalog.Webhook, h *catalog.Hunt) bool { return w.Series == "" && h.InTrash() }
 
 // Warnings names the webhooks whose events do not reach their receivers. Only the controller's leader has any.
-func (s *Service) Warnings() []condition.Warning {
+func (s *Service) Warnings() []engine.FailingWebhook {
 	if warnings := s.warnings.Load(); warnings != nil {
 		return *warnings
 	}
@@ -119,7 +119,7 @@ func (s *Service) Warnings() []condition.Warning {
 
 // diagnose computes the result of Warnings. It omits the hunts of owners: their receivers are not the operator's
 // concern, and any owner could otherwise raise an alert.
-func (s *Service) diagnose(st *controller.State) (warnings []condition.Warning) {
+func (s *Service) diagnose(st *controller.State) (warnings []engine.FailingWebhook) {
 	if !s.meta.Leads() {
 		return nil
 	}
@@ -144,13 +144,14 @@ func (s *Service) diagnose(st *controller.State) (warnings []condition.Warning) 
 }
 
 // failureWarning describes a failing webhook. It ignores hunt if the webhook covers a series.
-func failureWarning(w *catalog.Webhook, hunt fsm.HuntID, p *Progress) condition.Warning {
+func failureWarning(w *catalog.Webhook, hunt fsm.HuntID, p *Progress) engine.FailingWebhook {
+	subject := fmt.Sprintf("of hunt %s", hunt)
 	if w.Series != "" {
-		return condition.WebhookFailing.Warn("Webhook %s for all runs of series %s has been failing since %v: %s.",
-			w.ID, w.Series, p.FailingSince, p.Failure)
+		hunt, subject = "", fmt.Sprintf("for all runs of series %s", w.Series)
 	}
-	return condition.WebhookFailing.WarnOfHunt(hunt, "Webhook %s of hunt %s has been failing since %v: %s.",
-		w.ID, hunt, p.FailingSince, p.Failure)
+
+	description := fmt.Sprintf("Webhook %s %s has been failing since %v: %s.", w.ID, subject, p.FailingSince, p.Failure)
+	return engine.FailingWebhook{Hunt: hunt, Description: description}
 }
 
 // noteExpiry makes p show a failure if the webhook's creator has expired.

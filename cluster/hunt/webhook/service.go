@@ -14,7 +14,6 @@ import (
 	"sync/atomic"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/condition"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
@@ -40,7 +39,7 @@ type Service struct {
 
 	watching   atomic.Bool // watch is running
 	overlooked sync.Map    // the set of hunts for which Unreported has returned true, until watch takes them
-	warnings   atomic.Pointer[[]condition.Warning]
+	warnings   atomic.Pointer[[]engine.FailingWebhook]
 
 	mu      sync.Mutex
 	running map[string]chan struct{} // signals the dispatcher of a webhook, by its ID

@@ -239,7 +239,8 @@ func (f *flipped) verifyStale(node int) {
 	f.t.Helper()
 	for path, want := range f.expected {
 		eventually(f.t, electWithin, f.c.Name(node)+" serves the expected data locally", func() error {
-			if status, _, body := f.c.get(node, withConsistency(path, "stale")); status != http.StatusOK || !bytes.Equal(body, want) {
+			status, _, body := f.c.get(node, withConsistency(path, "stale"))
+			if status != http.StatusOK || !bytes.Equal(body, want) {
 				return fmt.Errorf("%s returned %d %.2000s\nwant\n%.2000s", path, status, body, want)
 			}
 			return nil

@@ -159,7 +159,9 @@ func TestSearchFindsRunThatWasStoredWithoutLabels(t *testing.T) {
 	s.runAgain(t, "city", `{"name":"Wedding"}`)
 	run, _ := s.cluster.Metadata().State().Hunt("city-2")
 	run.Listing.Labels = nil
-	edit := &catalog.PutHunt{Now: apitest.Start, Hunt: run.ID, IfVersion: run.Version, Hash: run.Hash, Listing: run.Listing}
+	edit := &catalog.PutHunt{
+		Now: apitest.Start, Hunt: run.ID, IfVersion: run.Version, Hash: run.Hash, Listing: run.Listing,
+	}
 	if _, err := s.cluster.Metadata().Propose(t.Context(), edit); err != nil {
 		t.Fatal(err)
 	}
@@ -176,7 +178,9 @@ func TestConcurrentBookingsGetTheirOwnRuns(t *testing.T) {
 	var bookings sync.WaitGroup
 	for i := range responses {
 		body := []string{`{}`, fmt.Sprintf(`{"meta":{"n":%d}}`, i)}[i%2]
-		bookings.Go(func() { responses[i] = s.do(unchecked{t}, "POST", "/v1/hunts/city/runs", apitest.Organizer, body) })
+		bookings.Go(func() {
+			responses[i] = s.do(unchecked{t}, "POST", "/v1/hunts/city/runs", apitest.Organizer, body)
+		})
 	}
 	bookings.Wait()
 

@@ -49,7 +49,8 @@ func TestQueriesThatWouldBeIgnored(t *testing.T) {
 	s := newServer(t, withPages)
 	s.withMaze(t)
 	for query, want := range map[string]string{
-		"/stats?division=acme":                  "division: is not a parameter of this request, which takes consistency",
+		"/stats?division=acme": "division: is not a parameter of this request, " +
+			"which takes consistency",
 		"/judges?page_size=1":                   "page_size: is not a parameter of this request, which takes no query",
 		"/leaderboard?Division=acme":            "Division: is not a parameter",
 		"/leaderboard?hunt=other":               "hunt: is not a parameter",

@@ -121,7 +121,8 @@ func TestReaderSeesWhatStaffSee(t *testing.T) {
 func TestScopesOfReaders(t *testing.T) {
 	s := newRealServer(t)
 	ada, bo := s.creator(t, "Ada"), s.creator(t, "Bo")
-	first, second := s.ownHunt(t, ada.Secret, secret), s.ownHunt(t, ada.Secret, strings.Replace(secret, "secret", "two", 1))
+	first := s.ownHunt(t, ada.Secret, secret)
+	second := s.ownHunt(t, ada.Secret, strings.Replace(secret, "secret", "two", 1))
 	foreign := s.ownHunt(t, bo.Secret, secret)
 
 	// An invitation of the owner gives its reader nothing.
@@ -137,7 +138,8 @@ func TestScopesOfReaders(t *testing.T) {
 	} {
 		for _, hunt := range []string{first, second, foreign} {
 			a := s.do(t, "GET", hunt+"/teams", token, "")
-			listed := strings.Contains(s.must(t, nil, "GET", "/v1/hunts", token, "").body, strings.TrimPrefix(hunt, "/v1/hunts/"))
+			list := s.must(t, nil, "GET", "/v1/hunts", token, "").body
+			listed := strings.Contains(list, strings.TrimPrefix(hunt, "/v1/hunts/"))
 			if reads := slices.Contains(want, hunt); (a.status == 200) != reads || listed != reads {
 				t.Errorf("the reader of %v gets %d from %s; listed: %t", want, a.status, hunt, listed)
 			}

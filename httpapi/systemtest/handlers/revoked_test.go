@@ -45,7 +45,8 @@ func TestListsAfterCorrection(t *testing.T) {
 
 				var stats rest.Stats
 				h.organize("GET", "/stats?consistency=strong", "").decode(t, &stats)
-				if slices.ContainsFunc(stats.Clues, func(c rest.ClueStats) bool { return c.ID == "riddle" && c.Solved > 0 }) {
+				riddleSolved := func(c rest.ClueStats) bool { return c.ID == "riddle" && c.Solved > 0 }
+				if slices.ContainsFunc(stats.Clues, riddleSolved) {
 					t.Errorf("stats: %+v", stats)
 				}
 				// The table has the times of the start and of the solve that remains.

@@ -193,7 +193,7 @@ func huntSubmissions(a *command.App) *cobra.Command {
 	c := command.NewCall(a, rest.ListHuntSubmissions, &cobra.Command{
 		Use:   "submissions HUNT",
 		Short: "List the guesses of all teams, newest first",
-		Long:  "List the guesses of all teams, newest first, with the verdicts that the teams received.\n" +
+		Long: "List the guesses of all teams, newest first, with the verdicts that the teams received.\n" +
 			"A guess that a correction has changed is shown as revoked or accepted.",
 		Example: `  cairn hunt submissions lighthouse --clue tide-table --verdict incorrect --since 15m
   cairn hunt submissions lighthouse --limit 0 -o json > guesses.json`,
