@@ -35,7 +35,7 @@ func smokeBadInput(t *testing.T, c *cluster) {
 		},
 		{"unknown field of a team", "POST", teams, admin, `{"id":"new","name":"n","colour":"red"}`, 400, "invalid", "colour"},
 		{"unknown field of a submission", "POST", mine + "/submissions", tokens["t1"], `{"clue":"c1","answer":"right","points":1000}`, 400, "invalid", "points"},
-		{"unknown field of a token", "POST", "/v1/tokens", admin, `{"role":"admin","name":"x"}`, 400, "invalid", "name"},
+		{"unknown field of a token", "POST", "/v1/tokens", admin, `{"role":"admin","rank":"x"}`, 400, "invalid", "rank"},
 		{"wrong type in a hunt", "POST", hunts, admin, `{"id":"new","clues":"many"}`, 400, "invalid", "clues"},
 		{"wrong type in a team", "POST", teams, admin, `{"id":"new","name":7}`, 400, "invalid", "name"},
 		{"wrong type in a submission", "POST", mine + "/submissions", tokens["t1"], `{"clue":["c1"],"answer":"right"}`, 400, "invalid", "clue"},
@@ -59,7 +59,7 @@ func smokeBadInput(t *testing.T, c *cluster) {
 		{"team's token organizes", "GET", hunts + "/bad/stats", tokens["t1"], "", 403, "forbidden", "token"},
 		{"forged token", "GET", mine, forged(tokens["t1"]), "", 401, "unauthenticated", "token"},
 		{"no token", "GET", mine, "", "", 401, "unauthenticated", "token"},
-		{"body over the limit", "POST", teams, admin, `{"id":"new","name":"` + strings.Repeat("x", 1<<20) + `"}`, 413, "too_large", "8192"},
+		{"body over the limit", "POST", teams, admin, `{"id":"new","name":"` + strings.Repeat("x", 1<<20) + `"}`, 413, "too_large", "16384"},
 	} {
 		t.Run(strings.ReplaceAll(r.name, " ", "_"), func(t *testing.T) {
 			headers := []string{"If-Match", "*", "Idempotency-Key", "bad"}
