@@ -51,6 +51,7 @@ test('on plain HTTP, Start names the clues that need a location, and one press c
       gate,
     ],
   });
+  expect(shown()).toContain('Print the new codes before you start.');
   expect(button('Station sheets')).toBeVisible();
   expect(shown()).toContain('Play the hunt yourself once');
   expect(shown()).not.toMatch(/cannot be played|The rehearsal found/);

@@ -1,10 +1,10 @@
-import { MapPinOff, Printer, QrCode } from 'lucide-preact';
+import { MapPinOff, QrCode } from 'lucide-preact';
 import { useState } from 'preact/compat';
-import { live, teams } from '../../i18n/console';
+import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { editHunt, useAction, useHunt, type Schemas } from '../data';
-import { clueTitle, openSheets } from '../teams/shared';
+import { clueTitle } from '../teams/shared';
 import { getsCode, removeLocation } from './withoutLocation';
 
 const t = live.needsLocation;
@@ -37,16 +37,12 @@ export function NeedsLocation({ findings, onChanged }: Props) {
     onChanged();
   }
 
+  // The dialog's SheetsReminder has the button that prints them.
   if (toPrint) {
     return (
       <div role="status">
-        <Callout tone="info" icon={QrCode} title={t.changed}>
-          <div className="stack tight">
-            <p>{t.changedHelp}</p>
-            <Button icon={Printer} onClick={() => openSheets(hunt, 'stations')}>
-              {teams.print.stations}
-            </Button>
-          </div>
+        <Callout tone="info" icon={QrCode}>
+          {t.changed}
         </Callout>
       </div>
     );

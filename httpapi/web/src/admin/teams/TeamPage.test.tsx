@@ -3,6 +3,7 @@ import type { Hunt, Schemas, Team, TeamEvent } from '../../data/model';
 import { at, example, expectAccessible, fill, HOUR, MINUTE, rows, screen, server, user, within } from '../../testing';
 import {
   button,
+  changed,
   changesResults,
   choose,
   field,
@@ -230,12 +231,12 @@ test('a finish that is granted late gets the time at which it happened', async (
 });
 
 test('a delayed solve offers to accept the reported times of all teams, after a preview', async () => {
-  const ACCEPT = 'POST /v1/hunts/{hunt}/claimed_times';
+  const ACCEPT = 'POST /v1/hunts/{hunt}/changes';
   const PREVIEW = 'POST /v1/hunts/{hunt}/results/preview';
   record({ type: 'submission', verdict: 'correct', clue: 'gate', claimed_at: at(-50 * MINUTE) });
   kim.clues = [{ id: 'gate', state: 'solved', attempts: 0, hints_taken: [], solved_at: events[0]!.at }];
   server.on(PREVIEW, { changes: [], total_changes: 0, places: [], total_places: 0 });
-  server.on(ACCEPT, { teams: 1 });
+  server.on(ACCEPT, changed());
   await openTeam();
 
   await press('Accept reported times…');
@@ -244,7 +245,7 @@ test('a delayed solve offers to accept the reported times of all teams, after a 
   expect(server.requests(ACCEPT)).toHaveLength(0);
 
   await press('Accept');
-  expect(server.requests(ACCEPT)).toHaveLength(1);
+  expect(server.bodies(ACCEPT)).toEqual([{ claimed_times: true }]);
 });
 
 test('the personal data of one team is erased', async () => {
