@@ -223,7 +223,11 @@ func (r *random) command(s *State) Command {
 			ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
 			from := r.now - fsm.Time(r.n(30))
 			pause := fsm.Pause{From: from, Until: from + fsm.Time(r.n(10))}
-			return &catalog.EditPauses{Now: r.now, Hunt: ref, Pause: pause, Remove: r.n(3) == 0}
+			remove := r.n(3) == 0
+			if len(h.Pauses) > 0 && r.n(2) == 0 { // a random interval rarely meets a pause
+				pause, remove = h.Pauses[len(h.Pauses)-1], true
+			}
+			return &catalog.EditPauses{Now: r.now, Hunt: ref, Pause: pause, Remove: remove}
 		}
 		return &catalog.SetHuntState{
 			Now: r.now, Hunt: r.hunt(), State: r.state(), Reason: "rain", Opened: fsm.Time(r.n(8) / 7),

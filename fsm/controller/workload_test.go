@@ -74,7 +74,7 @@ func applyAndRetry(t *testing.T, m *Machine, c Command) Result {
 // idempotent is false for the commands that allocate new incarnations or versions each time.
 func idempotent(c Command) bool {
 	switch c := c.(type) {
-	case *table.RenewMember, *table.Resume:
+	case *table.RenewMember, *table.Resume, *catalog.WakeWebhooks:
 		return false
 	case *catalog.AdvanceHunt:
 		return !c.Suspend

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -52,7 +53,7 @@ func TestRecover(t *testing.T) {
 	parallel(t)
 	size := form(shortRecover, longRecover)
 	load, tail := size.load, size.tail
-	c := start(t, 3, exactly(size.partitions)...)
+	c := start(t, 3, append(exactly(size.partitions), "--debug", "127.0.0.1:0")...)
 	doc := quiz("recover", 1)
 	teams, _ := c.open(doc, size.teams)
 	many, more := guesses(t, teams, 0, load, size.answer), guesses(t, teams, load, load+tail, size.answer)
@@ -119,10 +120,16 @@ func (c *cluster) recovers(victim int) {
 	t.Logf("had %v from snapshots, and %v after %.2f s", alone, want, time.Since(begin).Seconds())
 }
 
-// applied returns a node's applied index for each partition, from its metrics.
+// applied returns a node's applied index for each partition, from its metrics. It reads them on the debug port,
+// because a node that restarts without a quorum cannot check the token that the client port needs.
 func (c *cluster) applied(i int) map[string]int {
 	c.t.Helper()
-	_, _, body := c.get(i, "/metrics")
+	resp, err := c.http.Get(c.DebugURL(i) + "/metrics")
+	failOn(c.t, err)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	failOn(c.t, err)
+
 	out := map[string]int{}
 	for line := range strings.Lines(string(body)) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")

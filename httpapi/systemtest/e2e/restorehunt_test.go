@@ -123,7 +123,8 @@ func TestRestoreHuntOfPredecessor(t *testing.T) {
 	c.mustCLI("hunt", "delete", "yard", "--yes")
 
 	var r rest.RestoredHunt
-	failOn(t, json.Unmarshal([]byte(c.mustCLI("backup", "restore-hunt", path, "yard", "-o", "json")), &r))
+	out := c.mustCLI("backup", "restore-hunt", path, "yard", "--undo-deletions=false", "-o", "json")
+	failOn(t, json.Unmarshal([]byte(out), &r))
 	if r.Removals.Complete || r.Removals.DeletedTeams != 1 {
 		t.Errorf("repeated %+v, want the deletion of one team, and a warning", r.Removals)
 	}

@@ -104,6 +104,7 @@ var samples = map[string][]any{
 	"Condition.score":            {5, 15},
 	"Division.limit":             {"15m", "30m", "3h"},
 	"Hunt.max_teams":             {100},
+	"Hunt.meta":                  {Object{"booking": "B-1"}},
 	"Hunt.release_grace":         {"1s", "5m"},
 	"Hunt.revoked_clues":         {[]any{"gone"}},
 	"Hunt.starts_at":             {"2020-01-01T00:00:00Z"},
