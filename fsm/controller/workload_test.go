@@ -78,6 +78,8 @@ func idempotent(c Command) bool {
 		return false
 	case *catalog.AdvanceHunt:
 		return !c.Suspend
+	case *catalog.SetWebhookProgress:
+		return len(c.Hunts) == 0 // a hunt that was polled so far is woken at the current version
 	}
 	return true
 }
