@@ -23,6 +23,7 @@ var excluded = map[string]string{
 	"Clue.deleted_choices":       setByServer,
 	"Clue.unconfirmed":           setByServer,
 	"Clue.released":              setByServer,
+	"Clue.review":                "a hunt with a marked clue does not open",
 	"Clue.choices.reworded":      "it describes one edit, and is not stored",
 	"Hunt.outdated_translations": setByServer,
 	"Hunt.verdicts":              "it excludes most other fields; TestVerdictsAfterEnd generates hunts of its own",
