@@ -87,6 +87,7 @@ var expensiveBodies = map[*rest.Operation]string{
 
 // last are the operations that remove what others need, in the order in which they are called.
 var last = []*rest.Operation{
+	rest.ChangeHunt.Operation, // its sample pauses the hunt
 	rest.AcceptClaimedTimes.Operation, rest.ReplaceHunt.Operation, rest.ImportTexts.Operation,
 	rest.RevokePrize.Operation, rest.RevokeJudge.Operation, rest.RevokeDisplay.Operation,
 	rest.RevokeColleague.Operation, rest.WithdrawPhoto.Operation, rest.DeleteMedia.Operation, rest.EraseHunt.Operation,
