@@ -123,10 +123,12 @@ func TestCheckIns(t *testing.T) {
 	}
 	w.send(miss, "not_there")
 	w.send(`{"clue":"pier",`+positionAt(47.20575, 8.5, 5)+`}`, "key_reused", "Idempotency-Key", "k")
-	if got, _ := w.send(`{"clue":"hidden",`+positionAt(47.124, 8.654, 5)+`}`, "incorrect"); got.DistanceM != 0 {
+	// The center of the area is random. A miss by 28 m is near enough to count wherever the center lies.
+	nearMiss := `{"clue":"hidden",` + positionAt(47.123706, 8.654321, 5) + `}`
+	if got, _ := w.send(nearMiss, "incorrect"); got.DistanceM != 0 {
 		t.Errorf("a hidden place is %v m away", got.DistanceM)
 	}
-	w.send(`{"clue":"hidden",`+positionAt(47.124, 8.654, 5)+`}`, "duplicate")
+	w.send(nearMiss, "duplicate")
 	w.send(`{"clue":"pier","answer":"WRONG",`+positionAt(47.20575, 8.5, 5)+`}`, "incorrect")
 	w.send(`{"clue":"pier",`+positionAt(47.205751234, 8.5, 4.5)+`}`, "correct")
 	var history rest.Submissions
