@@ -52,6 +52,31 @@ func TestSignIn(t *testing.T) {
 	wantKind(t, apply(t, m, &catalog.RevokeToken{ID: "last"}), fsm.Conflict)
 }
 
+func TestPromotionKeepsWhatACreatorHasMade(t *testing.T) {
+	o := newOwnersTest(t)
+	o.raiseLevel()
+	signIn := func(role, session string) {
+		c := signInAs("cy", role, session)
+		c.NewOwner = "cy"
+		o.must(c)
+	}
+	signIn(catalog.RoleCreator, "first")
+	id := catalog.AccountToken("cy")
+	h := o.must(o.create("cy", "a")).Hunt
+	judge := catalog.Token{ID: "judge", Role: "judge", Hunt: h.ID, Creator: id, Hash: sha256.Sum256([]byte("judge"))}
+	o.must(&catalog.CreateToken{Now: 1, Token: judge})
+
+	signIn("organizer", "promoted")
+	if _, kept := o.m.State().Token("judge"); !kept || len(sessionsOf(o.m.State())[id]) != 1 {
+		t.Errorf("after the promotion, the judge exists: %v; the sessions are %v", kept, sessionsOf(o.m.State())[id])
+	}
+
+	signIn(catalog.RoleCreator, "demoted")
+	if _, kept := o.m.State().Token("judge"); kept {
+		t.Error("the judge has outlasted the demotion")
+	}
+}
+
 func TestRecoveryEndsSessions(t *testing.T) {
 	h := newHomes(t, 1)
 	h.must(signInAs("ada", "organizer", "laptop"))

@@ -55,9 +55,15 @@ func (c *SignIn) apply(t *Tx) Result {
 	}
 
 	// The person's owner changes, for example because an organizer has become a creator. What the old token has
-	// created, such as the judges of other people's hunts, must not pass to the new owner.
+	// created, such as the judges of other people's hunts, must not pass to the new owner. A creator who is promoted
+	// loses no hunt, so only the token itself is replaced.
 	if old := sorted.Get(t.tokens, token.ID); old != nil && old.Account == c.Account && old.Owner != token.Owner {
-		t.dropToken(old)
+		if promoted := token.Owner == ""; promoted && t.table.Level() >= 7 {
+			t.setToken(old.ID, nil)
+			t.sessions = sorted.Without(t.sessions, old.ID)
+		} else {
+			t.dropToken(old)
+		}
 	}
 
 	switch old := sorted.Get(t.tokens, token.ID); {
