@@ -145,12 +145,16 @@ func (s *Service) diagnose(st *controller.State) (warnings []engine.FailingWebho
 
 // failureWarning describes a failing webhook. It ignores hunt if the webhook covers a series.
 func failureWarning(w *catalog.Webhook, hunt fsm.HuntID, p *Progress) engine.FailingWebhook {
-	subject := fmt.Sprintf("of hunt %s", hunt)
 	if w.Series != "" {
-		hunt, subject = "", fmt.Sprintf("for all runs of series %s", w.Series)
+		return engine.FailingWebhook{Description: fmt.Sprintf(
+			"Webhook %s for all runs of series %s has been failing since %v: %s.",
+			w.ID, w.Series, p.FailingSince, p.Failure,
+		)}
 	}
 
-	description := fmt.Sprintf("Webhook %s %s has been failing since %v: %s.", w.ID, subject, p.FailingSince, p.Failure)
+	description := fmt.Sprintf(
+		"Webhook %s of hunt %s has been failing since %v: %s.", w.ID, hunt, p.FailingSince, p.Failure,
+	)
 	return engine.FailingWebhook{Hunt: hunt, Description: description}
 }
 
