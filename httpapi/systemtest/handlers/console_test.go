@@ -205,6 +205,17 @@ func TestConsoleImports(t *testing.T) {
 func TestConsoleQuizSheet(t *testing.T) {
 	withConsoleHunt(t, "quiz-sheet", func(_ *testing.T, h *consoleHunt) {
 		h.add("foxes", "owls")
+
+		// The organizer confirms the row whose key could name two options.
+		var hunt struct{ Document map[string]any }
+		h.get(&hunt, "", apitest.Organizer)
+		spider := hunt.Document["clues"].([]any)[1].(map[string]any)
+		if spider["review"] != "guessed_answer" {
+			h.t.Fatalf("the ambiguous row is not marked: %v", spider)
+		}
+		delete(spider, "review")
+		h.unsaved = append(h.unsaved, hunt.Document)
+		h.save()
 		h.setState("open")
 
 		clues := h.stored().Clues
