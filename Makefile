@@ -188,7 +188,7 @@ release: vulncheck ## build archives for six platforms in bin/release (needs gor
 deps: ## install the system packages that some tests need (as root; ARGS=engines, interop, deploy or arm64 adds those of the test target with that name)
 	.ci/deps.sh $(ARGS)
 
-bench: build web ## run a benchmark (ARGS=crowd, the default; compare, service, backup, scale, watched, throughput, overload, failure or help)
+bench: build web ## run a benchmark (ARGS=crowd, the default; compare, features, service, backup, scale, watched, throughput, overload, failure or help)
 	@.ci/build.sh -o bin/bench ./httpapi/systemtest/bench
 	bin/bench $(or $(ARGS),crowd)
 

@@ -46,7 +46,8 @@ func newRoot() *cobra.Command {
 	f.BoolVar(&o.json, "json", false, "print JSON instead of a table")
 	root.AddCommand(
 		crowdCommand(&o), scaleCommand(&o), throughputCommand(&o), overloadCommand(&o), failureCommand(&o),
-		watchedCommand(&o), serviceCommand(&o), backupCommand(&o), compareCommand(&o), baselineCommand(),
+		watchedCommand(&o), serviceCommand(&o), backupCommand(&o), compareCommand(&o), featuresCommand(&o),
+		baselineCommand(),
 	)
 	return root
 }

@@ -18,6 +18,8 @@ import (
 type table struct {
 	columns []string
 	rows    [][]any
+
+	labelLast bool // the last column is a long text, and is aligned to the left
 }
 
 func newTable(columns ...string) *table { return &table{columns: columns} }
@@ -45,12 +47,21 @@ func (t *table) sortBy(columns ...string) {
 
 func (t *table) writeText(w io.Writer) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(tw, strings.Join(t.columns, "\t")+"\t")
-	for _, row := range t.rows {
-		for _, cell := range row {
-			fmt.Fprint(tw, formatCell(cell), "\t")
+	writeLine := func(cells []string) {
+		if last := len(cells) - 1; t.labelLast {
+			fmt.Fprintf(tw, "%s\t  %s\n", strings.Join(cells[:last], "\t"), cells[last])
+		} else {
+			fmt.Fprintln(tw, strings.Join(cells, "\t")+"\t")
 		}
-		fmt.Fprintln(tw)
+	}
+
+	writeLine(t.columns)
+	for _, row := range t.rows {
+		var cells []string
+		for _, cell := range row {
+			cells = append(cells, formatCell(cell))
+		}
+		writeLine(cells)
 	}
 	return tw.Flush()
 }
