@@ -51,7 +51,7 @@ func (a *App) SetUp(root *cobra.Command) {
 	root.PersistentPreRunE = a.loadSettings
 	a.declareArguments(root)
 	acceptYes(root)
-	listVariables(root)
+	describeFlags(root)
 }
 
 // loadSettings fills flags from the environment and the --config file, and validates the shared

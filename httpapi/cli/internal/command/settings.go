@@ -91,8 +91,8 @@ func EnvName(setting string) string {
 	return "CAIRN_" + strings.ToUpper(strings.ReplaceAll(setting, "-", "_"))
 }
 
-// listVariables makes --help show the environment variable of each setting.
-func listVariables(root *cobra.Command) {
+// describeFlags makes --help show the environment variable of each setting, and a switch without a value.
+func describeFlags(root *cobra.Command) {
 	help := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		cmd.InheritedFlags() // merges them into cmd.Flags
@@ -100,10 +100,16 @@ func listVariables(root *cobra.Command) {
 			if IsSetting(cmd, f) || f.Name == "config" {
 				f.Usage += " [$" + EnvName(SettingOf(f)) + "]"
 			}
+			if f.Value.Type() == "bool" {
+				f.Value = switchValue{f.Value}
+			}
 		})
 		help(cmd, args)
 	})
 }
+
+// switchValue hides the method IsBoolFlag, for which pflag would print "--yes[=true|false]".
+type switchValue struct{ pflag.Value }
 
 // knownSettings returns the settings of all commands, because they can share one file.
 func knownSettings(root *cobra.Command) map[string]bool {
