@@ -169,8 +169,6 @@ linters:
       - {linters: [forbidigo], text: has no clock, path-except: ^fsm/}
       - {linters: [forbidigo], text: knows no word of the game, path-except: ^fsm/controller/table/}
       - {linters: [forbidigo], path: _test\.go$}
-      # age has deprecated X25519 keys. Operators have them and the console generates them, so backups must accept them.
-      - {linters: [staticcheck], text: 'age\.(GenerateX25519Identity|ParseRecipients) is deprecated'}
       # Splitting a message or a URL would hide it from a search, and a raw string or a struct tag cannot be split.
       - {linters: [lll], source: '^\s*((\w+:\s+)?"([^"\\]|\\.)*"[,)}+ ]*|//\s*\S+)$'}
       - {linters: [lll], source: "`"}

@@ -340,7 +340,7 @@ func TestMissingFileIsReported(t *testing.T) {
 }
 
 func TestDamagedArchivesAreRejected(t *testing.T) {
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	must(t, err)
 	rng := rand.New(rand.NewPCG(1, 2))
 	for _, archive := range [][]byte{encode(t, sample(t)), encode(t, sample(t), key.Recipient())} {

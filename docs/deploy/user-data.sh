@@ -20,7 +20,7 @@ backup_region=''
 # Credentials that can read, write, list and delete in that bucket, and can do nothing else.
 backup_access_key=''
 backup_secret_key=''
-# The two keys that age-keygen prints: age1... encrypts the backups, and AGE-SECRET-KEY-1... restores them.
+# The two keys that age-keygen prints: age1... encrypts the backups, and AGE-SECRET-KEY-... restores them.
 backup_recipient=''
 backup_identity=''
 

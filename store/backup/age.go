@@ -31,7 +31,7 @@ func ParseRecipients(keys []string) ([]Recipient, error) {
 	}
 	var recipients []Recipient
 	for i, key := range keys {
-		parsed, err := age.ParseRecipients(strings.NewReader(key))
+		parsed, err := age.ParseRecipients(strings.NewReader(key)) //nolint:staticcheck // X25519 keys stay valid
 		if err != nil || len(parsed) != 1 {
 			return nil, fmt.Errorf(
 				"recipient %d is not an age public key: use the age1... value that age-keygen prints", i+1,

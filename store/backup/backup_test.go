@@ -100,7 +100,7 @@ func decode(source io.Reader, identities ...Identity) (parts []part, err error) 
 
 // eachMode runs a test without and with encryption.
 func eachMode(t *testing.T, test func(t *testing.T, to []Recipient, with []Identity)) {
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	must(t, err)
 	t.Run("plain", func(t *testing.T) { test(t, nil, nil) })
 	t.Run("encrypted", func(t *testing.T) { test(t, []Recipient{key.Recipient()}, []Identity{key}) })
@@ -212,7 +212,7 @@ func TestIOErrorsAreReportedAsSuch(t *testing.T) {
 }
 
 func TestRecipientsMustBeOfOneKind(t *testing.T) {
-	classicKey, err := age.GenerateX25519Identity()
+	classicKey, err := age.GenerateX25519Identity() //nolint:staticcheck // operators still have such keys
 	must(t, err)
 	hybridKey, err := age.GenerateHybridIdentity()
 	must(t, err)
@@ -230,9 +230,9 @@ func TestRecipientsMustBeOfOneKind(t *testing.T) {
 }
 
 func TestKeys(t *testing.T) {
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	must(t, err)
-	other, err := age.GenerateX25519Identity()
+	other, err := age.GenerateHybridIdentity()
 	must(t, err)
 	if _, err := ParseRecipients([]string{key.String()}); err == nil || strings.Contains(err.Error(), key.String()) {
 		t.Errorf("a private key as a recipient: %v", err)

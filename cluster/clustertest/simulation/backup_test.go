@@ -126,7 +126,7 @@ func TestBackupThroughEveryNode(t *testing.T) {
 			}
 		}
 
-		identity, _ := age.GenerateX25519Identity()
+		identity, _ := age.GenerateHybridIdentity()
 		var encrypted bytes.Buffer
 		req := backup.Request{
 			Act: auth.NewAct(1, audit.Actor{Role: auth.RoleAdmin}), Recipients: []string{identity.Recipient().String()},
@@ -416,7 +416,7 @@ func TestBackupsAreReadBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const every = 10 * time.Second
 		dir := &corruptingDirectory{Directory: backup.Directory(t.TempDir())}
-		identity, _ := age.GenerateX25519Identity()
+		identity, _ := age.GenerateHybridIdentity()
 		s := newSimTuned(t, 1, 1, func(_ *simNode, c *cluster.Config) {
 			c.Backups = backup.Schedule{
 				To: dir, Every: every, Keep: 1, Recipients: []string{identity.Recipient().String()},

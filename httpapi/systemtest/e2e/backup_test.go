@@ -147,7 +147,7 @@ func TestBackupsInS3(t *testing.T) {
 		t.Fatal("an upload: ", err)
 	}
 
-	identity, _ := age.GenerateX25519Identity()
+	identity, _ := age.GenerateHybridIdentity()
 	c := start(t, 1, "--media=s3://media/files", "--media-endpoint", endpoint,
 		"--backup-to=s3://media/backups", "--backup-endpoint", endpoint,
 		"--backup-every=3s", "--backup-keep=2", "--backup-recipient", identity.Recipient().String())
@@ -248,7 +248,7 @@ func TestRestoreFromHistory(t *testing.T) {
 }
 
 // restoreFromS3 needs backups of huntWithLargeFile in s3://media/backups, and one of a foreign cluster.
-func restoreFromS3(t *testing.T, bucket *s3.Store, endpoint string, identity *age.X25519Identity, foreign string) {
+func restoreFromS3(t *testing.T, bucket *s3.Store, endpoint string, identity *age.HybridIdentity, foreign string) {
 	const prefix = "s3://media/backups"
 	key := filepath.Join(t.TempDir(), "backup.key")
 	if err := os.WriteFile(key, []byte(identity.String()), 0o600); err != nil {

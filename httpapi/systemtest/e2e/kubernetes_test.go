@@ -296,7 +296,7 @@ func (k *pods) shrink() {
 // restore replaces the cluster by an encrypted backup, which must have every guess.
 func (k *pods) restore() {
 	k.t.Log("Starting a restore")
-	dir, identity := k.t.TempDir(), noError(age.GenerateX25519Identity())(k.t)
+	dir, identity := k.t.TempDir(), noError(age.GenerateHybridIdentity())(k.t)
 	key := writeTo(k.t, filepath.Join(dir, "backup.key"), []byte(identity.String()))
 	backup := filepath.Join(dir, "backup")
 	k.cairn("backup", "create", backup, "--recipient", identity.Recipient().String())

@@ -88,7 +88,7 @@ func (c *cluster) exportDashboards() string {
 func TestPrometheus(t *testing.T) {
 	need(t, "prometheus")
 	parallel(t)
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	failOn(t, err)
 	c := start(t, 3, "--backup-to", t.TempDir(), "--backup-every=5s", "--backup-recipient", key.Recipient().String())
 	dir := c.exportDashboards()

@@ -70,7 +70,7 @@ func noError[V any](v V, err error) func(*testing.T) V {
 
 // ageKey returns an identity file and its public key.
 func ageKey(t *testing.T) (path, recipient string) {
-	key, path := noError(age.GenerateX25519Identity())(t), filepath.Join(t.TempDir(), "key.txt")
+	key, path := noError(age.GenerateHybridIdentity())(t), filepath.Join(t.TempDir(), "key.txt")
 	if err := os.WriteFile(path, []byte(key.String()), 0o600); err != nil {
 		t.Fatal(err)
 	}

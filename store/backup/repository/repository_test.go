@@ -45,7 +45,7 @@ func newBucket(t *testing.T) *bucket {
 }
 
 func (b *bucket) encrypt() {
-	identity, _ := age.GenerateX25519Identity()
+	identity, _ := age.GenerateHybridIdentity()
 	b.identities = append(b.identities, identity)
 	b.recipients = []string{identity.Recipient().String()}
 }

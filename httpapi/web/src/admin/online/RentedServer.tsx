@@ -31,13 +31,13 @@ async function readScript(): Promise<string> {
  */
 export function RentedServer() {
   const script = useQuery('user data', readScript, { interval: 3_600_000 });
-  const [keys] = useState(newServerKeys);
+  const { data: keys } = useQuery('server keys', newServerKeys, { interval: 3_600_000 });
   const [archive, setArchive] = useState('');
   const [address, setAddress] = useState('');
   const [bucket, setBucket] = useState<Bucket>({ endpoint: '', name: '', accessKey: '', secretKey: '', region: '' });
   const [declined, setDeclined] = useState(false);
-  const userData = script.data && fillUserData(script.data, archive.trim(), keys, declined ? 'none' : bucket);
-  const link = signInLink(address.trim(), keys.adminToken);
+  const userData = script.data && keys && fillUserData(script.data, archive.trim(), keys, declined ? 'none' : bucket);
+  const link = keys && signInLink(address.trim(), keys.adminToken);
 
   return (
     <>

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { BUCKET_FIELDS, fillUserData, newServerKeys, signInLink } from './userData';
 
 const script = readFileSync(new URL('../../../../../docs/deploy/user-data.sh', import.meta.url), 'utf8');
-const keys = newServerKeys();
+const keys = await newServerKeys();
 const bucket = { endpoint: 's3.example.com', name: 'party', accessKey: 'id', secretKey: 'a/b+$&', region: '' };
 
 test('the script gets the link, the token and the bucket', () => {
@@ -15,6 +15,7 @@ test('the script gets the link, the token and the bucket', () => {
   expect(filled).toMatch(/^backup_to='s3:\/\/party\/cairn-\w{8}'$/m);
   expect(filled).toContain(`\nbackup_endpoint='https://s3.example.com'\n`);
   expect(filled).toContain(`\nbackup_secret_key='a/b+$&'\n`);
+  expect(filled).toMatch(/^backup_recipient='age1pq1\w+'\nbackup_identity='AGE-SECRET-KEY-PQ-1\w+'$/m);
   expect(filled.length, 'Amazon accepts 16 KB').toBeLessThan(16_000);
 });
 

@@ -1,7 +1,7 @@
 /** Fills in docs/deploy/user-data.sh, the text that installs Cairn on a rented server. */
 
-import { x25519 } from '@noble/curves/ed25519.js';
-import { bech32, hex } from '@scure/base';
+import { hex } from '@scure/base';
+import { generateHybridIdentity, identityToRecipient } from 'age-encryption';
 
 const STORAGE_KEY = 'cairn rented server keys';
 
@@ -70,14 +70,17 @@ export function signInLink(address: string, token: string): string | undefined {
   return isAddress ? `https://${address}/admin#token=${token}` : undefined;
 }
 
+let serverKeys: Promise<ServerKeys> | undefined;
+
 /** Returns the keys for the new server. They stay the same in this tab, because renting a server takes a while. */
-export function newServerKeys(): ServerKeys {
-  // The encoding is that of the X25519 recipient type in https://age-encryption.org/v1.
-  const { publicKey, secretKey } = x25519.keygen();
+export const newServerKeys = () => (serverKeys ??= generateKeys());
+
+async function generateKeys(): Promise<ServerKeys> {
+  const identity = await generateHybridIdentity();
   let keys = {
     adminToken: `cairn_a_${hex.encode(crypto.getRandomValues(new Uint8Array(32)))}`,
-    recipient: bech32.encodeFromBytes('age', publicKey),
-    identity: bech32.encodeFromBytes('age-secret-key-', secretKey).toUpperCase(),
+    recipient: await identityToRecipient(identity),
+    identity,
   };
 
   try {
