@@ -32,6 +32,7 @@ import (
 	"cairn/httpapi"
 	"cairn/httpapi/internal/metrics"
 	"cairn/httpapi/internal/traces"
+	pages "cairn/httpapi/web"
 	"cairn/store"
 )
 
@@ -221,6 +222,9 @@ func (p *process) publish(node *cluster.Node, web *ports, conf httpapi.Config, p
 	web.admin.Set(api.Admin)
 	p.log.Info("serving", "cluster", node.Cluster(), "node", node.ID(), "name", node.Name(),
 		"http", web.clientAddr.String(), "peers", peers.String())
+	if !pages.IsEmbedded() {
+		p.log.Warn(pages.MissingNotice)
+	}
 	if err := p.observer.Ready(web.clientAddr.String(), peers.String(), web.debugAddr); err != nil {
 		return err
 	}

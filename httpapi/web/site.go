@@ -28,6 +28,10 @@ func Embedded() fs.FS {
 	return files
 }
 
+// MissingNotice is what a server says at its start unless [IsEmbedded].
+const MissingNotice = `This program was built without its web pages, so only the API and the command line work. ` +
+	`For the console and the player app, install Node.js, and run "make install" in Cairn's source directory.`
+
 // IsEmbedded reports whether this binary was built with the pages.
 func IsEmbedded() bool {
 	_, err := fs.Stat(Embedded(), manifestFile)

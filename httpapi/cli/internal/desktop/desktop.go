@@ -26,6 +26,7 @@ import (
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/server"
+	"cairn/httpapi/web"
 	"cairn/store"
 )
 
@@ -274,6 +275,9 @@ func (s *session) printAddresses(network string) {
 
 `, s.signIn.console+command.ConsolePath, phones, s.folder)
 
+	if !web.IsEmbedded() {
+		fmt.Fprintf(s.out, "%s\n\n", web.MissingNotice)
+	}
 	if s.usualPort != s.port {
 		fmt.Fprintf(s.out, "Another program is using Cairn's usual port, %d. Codes that you printed with that port\n"+
 			"work again once you close that program and restart Cairn.\n\n", s.usualPort)
