@@ -36,6 +36,11 @@ func TestReadBehindEntryUnderWay(t *testing.T) {
 		first := s.submitAsync(lead, "wrong one", "first")
 		time.Sleep(10 * time.Millisecond)
 
+		// A follower whose response to an empty append is held does not get the entry, and cannot be elected.
+		if s.group(next).Last() < s.group(voter).Last() {
+			next, voter = voter, next
+		}
+
 		// A successor acknowledges another write, of which the old leader knows nothing.
 		g := s.group(next)
 		if !g.Campaign(g.Term(), s.group(lead).Replica()) {

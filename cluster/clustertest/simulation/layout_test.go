@@ -310,7 +310,7 @@ func TestStreamsFollowSpread(t *testing.T) {
 		})
 		s.addTeams(h, 1, total)
 		last := record(ctx, t, s.live(3), h, team(total-1))
-		time.Sleep(2 * time.Second)
+		time.Sleep(20 * time.Second) // staff get a reset in place of the events during a change of leaders
 		s.played(h, total)
 		time.Sleep(2 * time.Second)
 		for _, r := range []*recorder{first, last} {
