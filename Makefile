@@ -21,7 +21,7 @@ TEST = $(GO) test -tags full
 
 .DEFAULT_GOAL := help
 MAKEFLAGS += --no-print-directory
-.PHONY: test-arm64 test-engines test-long test-long-processes fixtures docs screenshots wasm FORCE
+.PHONY: install package test-install test-arm64 test-engines test-long test-long-processes fixtures docs screenshots wasm FORCE
 .PHONY: help web node build run demo test test-full security race lint deps bench mutants seeds jepsen jepsen-short fuzz clean
 .PHONY: packages web-if-possible web-tools lint-web lint-go lint-api release test-release test-extended test-upgrade test-interop test-deploy toolchain vulncheck
 
@@ -111,6 +111,18 @@ build: toolchain ## build ./cairn
 	@echo "==> Building ./cairn"
 	@.ci/build.sh -ldflags=-w -o cairn .
 
+GO_BINDIR = $(or $(shell $(GO) env GOBIN),$(firstword $(subst :, ,$(shell $(GO) env GOPATH)))/bin)
+BINDIR = $(DESTDIR)$(if $(PREFIX),$(PREFIX)/bin,$(GO_BINDIR))
+
+install: toolchain web ## install cairn with its pages where "go install" does, or in PREFIX/bin
+	@echo "==> Building cairn"
+	@.ci/build.sh -ldflags=-w -o "$(BINDIR)/cairn" .
+	@echo "Installed $(BINDIR)/cairn"
+	@[ "$$(command -v cairn)" = "$(BINDIR)/cairn" ] || [ -n "$(DESTDIR)" ] || echo "Add $(BINDIR) to your PATH."
+
+package: toolchain ## build an archive for this machine in bin/package, and on Linux a Debian package
+	@.ci/package/build.sh bin/package $(VERSION) "$$($(GO) env GOOS)/$$($(GO) env GOARCH)"
+
 run: build ## run a node on ./data (ARGS="--http :8081")
 	./cairn serve --data ./data $(ARGS)
 
@@ -144,6 +156,9 @@ test-upgrade: web-tools ## upgrade a cluster, roll back and finalize, with open 
 
 test-interop: web ## test with other S3 stores, identity providers, proxies and client generators (make deps ARGS=interop)
 	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 60m -run '^TestInterop' $(ARGS) ./httpapi/systemtest/e2e ./store/blob/s3
+
+test-install: ## install from a git URL, the archive and the Debian package, outside this clone, and play on each
+	.ci/deploy/install.sh
 
 test-deploy: web-tools ## run docs/deploy under real proxies, systemd, Podman and Kubernetes, and the Windows binary under Wine
 	CAIRN_LONG=1 $(TEST) -count 1 -v -timeout 90m -run '^Test(Proxies|Kubernetes)' ./httpapi/systemtest/e2e
@@ -182,8 +197,12 @@ lint-go: ## run only golangci-lint (ARGS=./fsm/... or ARGS=--fix)
 lint-api: ## check with oasdiff that the API is compatible with that of each release
 	@GO=$(GO) .ci/api-compat.sh
 
-release: vulncheck ## build archives for six platforms in bin/release (needs goreleaser, syft)
-	GOTOOLCHAIN=auto VERSION=$(VERSION) goreleaser release --clean --snapshot $(ARGS)
+# A scan of an archive finds the program's Go modules, but not the npm packages in the embedded pages.
+release: vulncheck ## build archives for six platforms and two Debian packages in bin/release (needs syft and zip)
+	GOTOOLCHAIN=auto .ci/package/build.sh bin/release $(VERSION) $(foreach os,linux darwin windows,$(os)/amd64 $(os)/arm64)
+	cd bin/release && for archive in *.tar.gz *.zip; do syft -q "$$archive" --output "spdx-json=$$archive.sbom.json" || exit; done
+	syft -q file:$(WEB)/package-lock.json --output spdx-json=bin/release/cairn_$(VERSION)_pages.sbom.json
+	cd bin/release && sums=$$(sha256sum *) && echo "$$sums" >cairn_$(VERSION)_checksums.txt
 
 deps: ## install the system packages that some tests need (as root; ARGS=engines, interop, deploy or arm64 adds those of the test target with that name)
 	.ci/deps.sh $(ARGS)

@@ -26,6 +26,7 @@ race            make race
 seeds           make seeds SEEDS=50
 mutants         make mutants
 new-user        .ci/new-clone.sh
+install         make test-install
 speed           make bench ARGS=compare
 '
 extended='

@@ -17,10 +17,16 @@ create_root() {
 	done
 }
 
-# Only the units in /units and /etc exist, and everything of the host is read-only or absent.
+# Only the units in /units and /etc exist, and everything of the host is read-only or absent. If the directory
+# usr-changes exists, it takes what the machine writes to /usr.
 boot() {
 	mount --bind "$1" "$1" && cd "$1"
-	mount --bind -o ro /usr usr && mount --bind local usr/local
+	if [ -d usr-changes ]; then
+		mount -t overlay -o lowerdir=/usr,upperdir=usr-changes,workdir=usr-work overlay usr
+	else
+		mount --bind -o ro /usr usr
+	fi
+	mount --bind local usr/local
 	mount -t proc proc proc && mount --bind -o ro proc/sys proc/sys
 	mount -t sysfs -o ro sysfs sys && mount -t cgroup2 cgroup2 sys/fs/cgroup
 	mount -t tmpfs -o mode=755 tmpfs run && mount -t tmpfs -o mode=755 tmpfs dev

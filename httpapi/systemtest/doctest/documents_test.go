@@ -87,7 +87,7 @@ func TestArchiveLinks(t *testing.T) {
 		t.Skip("SKIPPED: the documents of an archive are written with Node.js, which is not installed")
 	}
 	archive := t.TempDir()
-	if out, err := exec.Command("bash", Root+"/.ci/archive-docs.sh", archive).CombinedOutput(); err != nil {
+	if out, err := exec.Command("bash", Root+"/.ci/package/docs.sh", archive).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 

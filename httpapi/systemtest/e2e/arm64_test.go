@@ -22,7 +22,6 @@ import (
 
 	"github.com/prometheus/procfs"
 	"github.com/rogpeppe/go-internal/txtar"
-	"go.yaml.in/yaml/v3"
 
 	"cairn/cluster/hunt/document/geo"
 	"cairn/cluster/worker"
@@ -44,24 +43,10 @@ func arm64Binary(t *testing.T) string {
 	return noError(buildARM64())(t)
 }
 
-// buildARM64 builds the program with the flags and the variables in .goreleaser.yaml.
+// buildARM64 builds the program as a release does.
 var buildARM64 = sync.OnceValues(func() (string, error) {
-	text, err := os.ReadFile(moduleRoot + "/.goreleaser.yaml")
-	if err != nil {
-		return "", err
-	}
-	var config struct {
-		Builds [1]struct{ Env, Flags, Ldflags []string }
-	}
-	if err := yaml.Unmarshal(text, &config); err != nil {
-		return "", err
-	}
-	release := config.Builds[0]
-
 	program := binary + "-arm64"
-	args := append([]string{"build", "-o", program, "-ldflags", strings.Join(release.Ldflags, " ")}, release.Flags...)
-	cmd := exec.Command("go", append(args, "cairn")...)
-	cmd.Env = slices.Concat(os.Environ(), release.Env, []string{"GOARCH=arm64"})
+	cmd := exec.Command(moduleRoot+"/.ci/package/program.sh", "linux/arm64", program)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the program for arm64: %w\n%s", err, out)
 	}

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Writes the licenses and notices of everything in a release binary to a file: the Go standard
-# library, the Go modules and the npm packages that the pages are built from. Usage: .ci/licenses.sh FILE
+# library, the Go modules and the npm packages that the pages are built from. Usage: licenses.sh FILE
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 mkdir -p "$(dirname "$1")"
 
 # Prints the name and the directory of each component.

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Writes the documents of a release archive to a directory. Usage: .ci/archive-docs.sh DIR
+# Writes the documents of a release archive to a directory. Usage: docs.sh DIR
 #
 # The documents link to source code and to the design notes beside it, which an archive lacks. Each such link is
 # replaced by its text, as in the program's help.
 set -euo pipefail
 rm -rf "$1" && mkdir -p "$1"
 out=$(cd "$1" && pwd)
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 # The files for Docker build the image from the source. The secrets are those that docs/deploy/README.md creates.
 tar -c --exclude '.*' --exclude 'Dockerfile*' --exclude compose.yaml --exclude secrets LICENSE README.md docs |
