@@ -25,8 +25,9 @@ type Blobs interface {
 	// delay. It keeps a file that has another reference. After an error, the remaining copies are
 	// deleted like any others that have no reference.
 	Purge(ctx context.Context, hunt fsm.HuntRef, removed []partition.Blob) error
-	// RetainsDeleted reports whether the object store is known to keep old versions of the files that Purge deletes.
-	RetainsDeleted() bool
+	// RetainsDeleted asks whether the object store keeps old versions of files that were purged. If the store does not
+	// respond, it returns the error, and what this node knows.
+	RetainsDeleted(ctx context.Context) (bool, error)
 	// Scratch returns an empty file on the node's data disk, for an upload that must be read more than once. The caller
 	// closes and removes it. It is Unavailable if the disk is too full for uploads.
 	Scratch() (*os.File, error)

@@ -147,7 +147,7 @@ func TestErasureIsNotDoneWhileTheStoreKeepsVersions(t *testing.T) {
 			}}
 		})
 		defer s.close()
-		s.create(1)
+		s.createFrom(`{"id":"h","clues":[{"id":"pose","answers":[{"kind":"photo"}]}]}`, 1)
 		s.readable(s.photos(40, 0))
 
 		m, err := s.live(1).media(t.Context(), "h")
@@ -166,6 +166,13 @@ func TestErasureIsNotDoneWhileTheStoreKeepsVersions(t *testing.T) {
 			t.Errorf("once the store allows it, the bucket has %v, or the warning stays", keys)
 		}
 		s.eraseAll()
+
+		// A repetition finds no files, and must still not say that all are gone while the store cannot confirm it.
+		objects.down.Store(true)
+		e = organize.Erasure{Photos: true}
+		if err := m.game.Privacy.Erase(t.Context(), m.Session, &e); err != nil || !e.Delayed {
+			t.Errorf("while the store is down, the erasure is %+v: %v", e, err)
+		}
 	})
 }
 

@@ -30,6 +30,7 @@ type bucket struct {
 	objects  sync.Map
 	listings atomic.Int32
 	locked   atomic.Bool // Delete leaves the object as an old version
+	down     atomic.Bool // DeleteRetained gets no response
 	// transfer, if set, runs during each Put, and may delay it or make it fail.
 	transfer func(ctx context.Context, key string) error
 }
@@ -74,6 +75,16 @@ func (b *bucket) Delete(_ context.Context, key string) error {
 		return blob.ErrRetained
 	}
 	b.objects.Delete(key)
+	return nil
+}
+
+func (b *bucket) DeleteRetained(context.Context) error {
+	if b.down.Load() {
+		return errors.New("the store is down")
+	}
+	if b.locked.Load() {
+		return blob.ErrRetained
+	}
 	return nil
 }
 

@@ -92,4 +92,4 @@ func (e *Engine) HuntBackup(id fsm.HuntID) *engine.HuntBackup {
 	return b
 }
 
-func (blobs) RetainsDeleted() bool { return false }
+func (blobs) RetainsDeleted(context.Context) (bool, error) { return false, nil }

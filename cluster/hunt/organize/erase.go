@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -24,6 +25,8 @@ const (
 	eraseStep = 256
 	// eraseWorkers is the number of teams that an erasure works on at a time.
 	eraseWorkers = 32
+	// storeTimeout is how long an erasure waits to learn what the object store has kept.
+	storeTimeout = 3 * time.Second
 )
 
 // MaxErasureTeams is the number of teams that an erasure can name.
@@ -113,10 +116,10 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 		}
 	}
 
-	// What counts is the store, and not this step's files, because a repetition no longer finds the files.
-	if done && e.Photos && s.engine.Blobs().RetainsDeleted() && (e.Files > 0 || takesUploads(session)) {
-		return fsm.Errorf(fsm.Conflict, "the erasure is incomplete: the photos are gone from Cairn, but the object "+
-			"store keeps them as old versions; ask the server's admin to allow their deletion")
+	if done && e.Photos && (e.Files > 0 || takesUploads(session)) {
+		if err := s.checkStore(ctx, e); err != nil {
+			return err
+		}
 	}
 
 	e.Teams += len(teams)
@@ -124,6 +127,20 @@ func (s *Privacy) Erase(ctx context.Context, session *access.Session, e *Erasure
 	if !e.Done {
 		e.After = teams[len(teams)-1]
 	}
+	return nil
+}
+
+// checkStore asks the object store itself what is left, because a repeated erasure no longer finds the files.
+func (s *Privacy) checkStore(ctx context.Context, e *Erasure) error {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+
+	retains, err := s.engine.Blobs().RetainsDeleted(ctx)
+	if retains {
+		return fsm.Errorf(fsm.Conflict, "the erasure is incomplete: the photos are gone from Cairn, but the object "+
+			"store keeps them as old versions; ask the server's admin to allow their deletion")
+	}
+	e.Delayed = e.Delayed || err != nil
 	return nil
 }
 

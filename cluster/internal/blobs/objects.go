@@ -31,6 +31,9 @@ type ObjectStore interface {
 	Get(ctx context.Context, key string, to io.Writer) error
 	// Delete deletes every version of an object. It returns blob.ErrRetained if the store refuses that.
 	Delete(ctx context.Context, key string) error
+	// DeleteRetained repeats the deletions that the store has refused to any node, and returns blob.ErrRetained unless
+	// nothing that was deleted is left.
+	DeleteRetained(ctx context.Context) error
 	// Retention returns why the store keeps deleted objects, or "" if it is not known to. It does not block.
 	Retention() string
 	// List yields the keys that have the prefix, in any order. They include those of retained objects.

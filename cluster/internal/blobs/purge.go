@@ -60,8 +60,17 @@ func (s *Service) Purge(ctx context.Context, hunt fsm.HuntRef, removed []partiti
 }
 
 // RetainsDeleted implements engine.Blobs.
-func (s *Service) RetainsDeleted() bool {
-	return s.conf.Objects != nil && s.conf.Objects.Retention() != ""
+func (s *Service) RetainsDeleted(ctx context.Context) (bool, error) {
+	if s.conf.Objects == nil {
+		return false, nil
+	}
+	defer admission.Pause(ctx).Resume()
+
+	err := s.conf.Objects.DeleteRetained(ctx)
+	if errors.Is(err, blob.ErrRetained) {
+		return true, nil
+	}
+	return err != nil && s.conf.Objects.Retention() != "", err
 }
 
 // deleteObjects deletes the objects of the removed references from the object store. It need not check for other

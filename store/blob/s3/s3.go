@@ -212,6 +212,9 @@ func (s *Store) probe(ctx context.Context) error {
 
 	// The object is deleted even if a check has failed. A store that keeps its version is usable nonetheless.
 	deleteErr := s.Delete(ctx, key)
+	if deleteErr == nil && s.eraseVersions && s.versioned.Load() {
+		deleteErr = s.retryRetained(ctx)
+	}
 	if errors.Is(deleteErr, blob.ErrRetained) {
 		deleteErr = nil
 	} else if deleteErr == nil && s.eraseVersions {

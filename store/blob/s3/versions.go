@@ -57,7 +57,48 @@ func (s *Store) Delete(ctx context.Context, key string) error {
 		return nil
 	}
 
-	err := s.removeVersions(ctx, key, marked)
+	err := s.noteRefusal(ctx, s.removeVersions(ctx, key, marked))
+	if errors.Is(err, blob.ErrRetained) && !strings.HasPrefix(key, probePrefix) {
+		err = errors.Join(err, s.Put(ctx, retainedPrefix+key, strings.NewReader(""), 0))
+	}
+	return err
+}
+
+// retainedPrefix, followed by a key, names an empty object which records that the store has refused to delete a version
+// of that key. A probe cannot find such a refusal, because a legal hold applies to a single object.
+const retainedPrefix = "retained/"
+
+// DeleteRetained tries again to delete the versions that any Store of this bucket has failed to delete. It returns
+// blob.ErrRetained at the first refusal, or if a probe has found that the bucket keeps all versions.
+func (s *Store) DeleteRetained(ctx context.Context) error {
+	err := s.retryRetained(ctx)
+	if err == nil && s.Retention() != "" {
+		err = s.probe(ctx) // the finding may be outdated
+	}
+	if err == nil && s.Retention() != "" {
+		return blob.ErrRetained
+	}
+	return err
+}
+
+func (s *Store) retryRetained(ctx context.Context) error {
+	for record, err := range s.list(ctx, retainedPrefix, false) {
+		if err == nil {
+			err = s.noteRefusal(ctx, s.removeVersions(ctx, strings.TrimPrefix(record.Key, retainedPrefix), false))
+		}
+		if err == nil {
+			err = s.remove(ctx, record.Key, "")
+		}
+		if err != nil {
+			return err
+		}
+		_ = s.removeVersions(ctx, record.Key, false) // an empty version may stay
+	}
+	return nil
+}
+
+// noteRefusal turns an error of removeVersions into blob.ErrRetained, unless it comes from an outage.
+func (s *Store) noteRefusal(ctx context.Context, err error) error {
 	if err == nil || mayPass(ctx, err) {
 		return err
 	}

@@ -168,6 +168,7 @@ func TestVersionsThatRemain(t *testing.T) {
 		if err == nil || errors.Is(err, blob.ErrRetained) != tt.retained || (s.Retention() != "") != tt.retained {
 			t.Errorf("%s: %v, and the retention is %q", name, err, s.Retention())
 		}
+		b.versions = slices.DeleteFunc(b.versions, func(v version) bool { return v.key == retainedPrefix+"photo" })
 		if len(b.versions) != 2 {
 			t.Errorf("%s: the photo must stay behind its marker, but the bucket has %v", name, b.versions)
 		}
@@ -185,6 +186,33 @@ func TestProbeFindsRetention(t *testing.T) {
 	s.retention.Load().found = time.Now().Add(-retentionInterval)
 	if err := s.Check(t.Context()); err != nil || s.Retention() != "" {
 		t.Errorf("with the permission: %v, and the retention is %q", err, s.Retention())
+	}
+}
+
+// TestLegalHoldOutlastsTheProcess follows "Legal holds" in the Amazon S3 User Guide: one version cannot be deleted.
+func TestLegalHoldOutlastsTheProcess(t *testing.T) {
+	b := versionedBucket{intercept: func(r *http.Request) (int, string) {
+		if r.URL.Query().Get("versionId") == "v1" {
+			return http.StatusForbidden, errorDocument("AccessDenied")
+		}
+		return 0, ""
+	}}
+	b.add("photo", false)
+	if err := serveErasing(t, b.serve).Delete(t.Context(), "photo"); !errors.Is(err, blob.ErrRetained) {
+		t.Fatal(err)
+	}
+
+	restarted, other := serveErasing(t, b.serve), serveErasing(t, b.serve)
+	if err := restarted.Check(t.Context()); err != nil || restarted.Retention() == "" {
+		t.Errorf("after a restart: %v, and the retention is %q", err, restarted.Retention())
+	}
+	if err := other.DeleteRetained(t.Context()); !errors.Is(err, blob.ErrRetained) {
+		t.Errorf("another node: %v", err)
+	}
+
+	b.intercept = nil
+	if err := other.DeleteRetained(t.Context()); err != nil || other.Retention() != "" || len(b.versions) > 0 {
+		t.Errorf("without the hold: %v, the retention is %q, and the bucket has %v", err, other.Retention(), b.versions)
 	}
 }
 
