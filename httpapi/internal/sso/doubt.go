@@ -42,7 +42,7 @@ func undecided(rules []string, all, signed, info claims) (doubt Doubt) {
 		case signed.withholds(name) || info.withholds(name):
 			return Doubt{codeOverage, fmt.Sprintf("the provider has left out the claim %q, as Entra does above 200 "+
 				"groups; use rules on app roles, or send only the groups that are assigned to the application", name)}
-		case all.lookup(name) == nil:
+		case all.lookup(name) == nil || all.lookup(name) == "":
 			doubt = Doubt{codeClaim, fmt.Sprintf("the provider sent no claim %q in the ID token or in UserInfo, "+
 				"so rules on it do not match; it may need a mapper there, or --oidc-scopes", name)}
 		case info.matches(rule):

@@ -20,6 +20,7 @@ func TestMissingClaimsAreIncomplete(t *testing.T) {
 		{"groups=events", overage + `, "groups": ["other"]`, "", "creator", "overage", `"groups"`},
 		{"groups=events", "", "", "creator", "claim", `"groups"`},
 		{"groups=events", `"groups": null`, "", "creator", "claim", `"groups"`},
+		{"groups=events", `"groups": ""`, "", "creator", "claim", `"groups"`},
 		{"groups=events", `"groups": []`, `"groups": ["events"]`, "creator", "claim", "disagree"},
 		{"realm_access.roles=events", `"realm_access": {}`, "", "creator", "claim", `"realm_access.roles"`},
 		{"email=ada@example.org", "", "", "creator", "claim", `"email"`},
