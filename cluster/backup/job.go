@@ -114,11 +114,13 @@ func (j *job) write(ctx context.Context, out sink) error {
 	// The manifest is already written. If the level has risen since, the states may use features that it does not
 	// declare, and an older build would accept an archive that it cannot read.
 	if uint32(j.conf.Meta.State().Level()) != j.manifest.Level {
-		return fsm.Errorf(fsm.Unavailable, "an upgrade was finalized during the backup; try again")
+		return errFinalized
 	}
 
 	return j.addFiles(ctx, j.uploads, j.addMissing)
 }
+
+var errFinalized = fsm.Errorf(fsm.Unavailable, "an upgrade was finalized during the backup; try again")
 
 func (j *job) addController(ctx context.Context) error {
 	// The barrier makes the state later than that of every partition in the archive (invariant 2).

@@ -183,6 +183,8 @@ type health struct {
 	failure string // why the last attempt to take, prune or verify them has failed, if it has
 	damaged int    // see repository.Repository.Damaged
 	others  []repository.Other
+
+	lacksRecipient bool // the failure is ErrNeedsRecipient
 }
 
 // scheduler is the state of the schedule in one term of the controller's leader. Its tasks take turns, as the
@@ -253,7 +255,7 @@ func (s *scheduler) step(ctx context.Context) {
 
 	h := &health{others: s.others}
 	if err := cmp.Or(s.taking.failure, s.pruning.failure, s.verifying.failure); err != nil {
-		h.failure = err.Error()
+		h.failure, h.lacksRecipient = err.Error(), errors.Is(err, ErrNeedsRecipient)
 	}
 	if s.repo != nil {
 		h.damaged = s.repo.Damaged()
@@ -268,8 +270,8 @@ func (s *scheduler) finish(ctx context.Context, t *task, id string, err error) {
 		return
 	}
 	// Overloaded means that another backup is in progress.
-	kind := fsm.KindOf(err)
-	if ctx.Err() != nil || kind == fsm.Overloaded || kind == fsm.NotLeader || errors.Is(err, errNewBranch) {
+	kind, outdated := fsm.KindOf(err), errors.Is(err, errNewBranch) || errors.Is(err, errFinalized)
+	if ctx.Err() != nil || kind == fsm.Overloaded || kind == fsm.NotLeader || outdated {
 		return
 	}
 

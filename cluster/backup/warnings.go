@@ -51,7 +51,8 @@ var (
 // the destination as a word of a command.
 var mismatchMessages = map[table.MismatchKind]string{
 	table.DestinationBehind: "At %[2]s, %[1]s no longer had this cluster's last backup. " +
-		"Its disk may not be mounted, or it was emptied or replaced. Backups go on there.",
+		"Its disk may not be mounted, or it was emptied or replaced. Backups go on there. " +
+		"If you have changed the store, the former one keeps its backups for good, with data that is erased later.",
 	table.DestinationAhead: "At %[2]s, %[1]s had backups of this cluster that its data does not know. " +
 		"This server may run on an old disk image, be a clone, or have been restored while the old server went on. " +
 		"Those backups are kept, and new backups go beside them. " +
@@ -138,7 +139,7 @@ func (s *Service) Warnings() (warnings []condition.Warning) {
 		cause := strings.TrimSuffix(health.failure, ".")
 		warnings = append(warnings, condition.BackupFailed.Warn("The latest backup failed: %s.", cause))
 	}
-	if !s.local && schedule.lacksRecipient() {
+	if !s.local && schedule.lacksRecipient() && !health.lacksRecipient {
 		warnings = append(warnings, warnUnencrypted)
 	}
 	if s.missed.Load() && !st.Backups().Ledger.Destination(last.Destination, last.Node).UsedBy(s.conf.Router.Self()) {

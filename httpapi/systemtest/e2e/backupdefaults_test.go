@@ -73,6 +73,9 @@ func TestEncryptedNodeNeedsRecipient(t *testing.T) {
 		t.Errorf("the destination in use has not gone on: %+v", r)
 	}
 	c.awaitStatus("set --backup-recipient", "Backups no longer go to "+used)
+	if out := c.cli("status").stdout; strings.Contains(out, "backups are not encrypted") {
+		t.Errorf("no backup is written, but the status says:\n%s", out)
+	}
 	if entries := noError(os.ReadDir(other))(t); len(entries) > 0 {
 		t.Errorf("the new destination has %v", entries)
 	}
