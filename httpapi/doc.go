@@ -32,7 +32,8 @@
 // from the error's fsm.Kind.
 //
 // The player app keeps a WebSocket open, on which it receives the changes of its team's state (socket.go). A guess
-// that arrives on the socket has the limits and metrics of the request above. The handshake has authenticated it.
+// that arrives on the socket has the limits and metrics of the request above, and joins it in step 5, at api.judge.
+// The handshake has authenticated it.
 //
 // # Files
 //

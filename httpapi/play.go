@@ -1,9 +1,11 @@
 package httpapi
 
 import (
+	"context"
 	"reflect"
 	"time"
 
+	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -31,22 +33,32 @@ func handleMove(c *call) error {
 	return c.respond(result)
 }
 
-// submitGuess serves a guess. A wrong one is a verdict, and not an error. See socket.judge for those on sockets.
+// submitGuess serves a guess that arrives as a request.
 func submitGuess(c *call, _ rest.TeamPath, in rest.NewSubmission) (*rest.Submission, error) {
-	begin := time.Now() // excludes the upload of the body
 	in.Address = c.Holder.Address
-	s, err := c.game.Play.Submit(c.Ctx, c.session, c.key, in)
+	response, _, err := c.api.judge(c.Ctx, c.session, c.key, &in, c.submitted)
+	c.counted = !isMalformed(err)
+	return response, err
+}
+
+// judge submits the guess of a request or a socket, and passes its outcome to count, for the metrics. It returns the
+// response, and the record that the response shows. A wrong guess is a verdict, and not an error.
+func (a *api) judge(
+	ctx context.Context, session *access.Session, key string, guess *rest.NewSubmission,
+	count func(recorded *view.Submission, err error, took time.Duration),
+) (*rest.Submission, *view.Submission, error) {
+	began := time.Now() // excludes the upload of the guess
+	recorded, err := a.game.Play.Submit(ctx, session, key, *guess)
 	if !isMalformed(err) {
-		c.submitted(s, err, time.Since(begin))
-		c.counted = true
+		count(recorded, err, time.Since(began))
+	}
+	if err != nil {
+		return nil, nil, err
 	}
 
-	if err != nil {
-		return nil, err
-	}
-	out := show.SubmissionOf(s)
-	out.Receipt = c.game.Play.Receipt(c.Ctx, c.session, &in, s)
-	return &out, nil
+	response := show.SubmissionOf(recorded)
+	response.Receipt = a.game.Play.Receipt(ctx, session, guess, recorded)
+	return &response, recorded, nil
 }
 
 func listTeamSubmissions(c *call, p rest.TeamPage, _ rest.None) (*rest.Submissions, error) {

@@ -14,7 +14,6 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/live"
-	"cairn/cluster/hunt/show"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/internal/pipeline"
@@ -246,8 +245,8 @@ func (s *socket) Outdated(since fsm.Time) error {
 	return s.queue(s.ctx, &rest.ServerMessage{Outdated: &rest.OutdatedEvent{Since: since}})
 }
 
-// messageOptions accept the same messages as encoding/json, but in one pass. That package first checks the syntax of
-// the whole message, which only affects which error is reported.
+// messageOptions read the envelope of a message leniently, because an error there closes the socket. A mistake within
+// the guess must only fail that guess, so the guess is kept as it is, and later decoded as the body of a request.
 var messageOptions = jsonv2.JoinOptions(json.DefaultOptionsV1(), json.ReportErrorsWithLegacySemantics(false))
 
 // handle serves a client's message. An error closes the socket.
@@ -303,13 +302,12 @@ func (s *socket) serveGuess(in *rest.Submit, holdsStream bool) (err error) {
 	result := &rest.SubmitResult{Key: in.Key}
 	message := &rest.ServerMessage{Result: result}
 	failure := s.conn.Serve(s.api.guesses, func(ctx context.Context) error {
-		recorded, receipt, rejected := s.judge(ctx, in)
+		response, recorded, rejected := s.judge(ctx, in)
 		if rejected != nil {
 			return rejected
 		}
 
-		result.Submission = new(show.SubmissionOf(recorded))
-		result.Submission.Receipt = receipt
+		result.Submission = response
 		err = s.conn.Queue(ctx, message)
 
 		s.stream.Publish(recorded)
@@ -326,31 +324,30 @@ func (s *socket) serveGuess(in *rest.Submit, holdsStream bool) (err error) {
 	return err
 }
 
-// judge submits a guess as submitGuess does.
-func (s *socket) judge(ctx context.Context, in *rest.Submit) (_ *view.Submission, receipt string, _ error) {
+// judge authorizes and decodes a guess, which the pipeline and call do for a request, and passes it to api.judge.
+func (s *socket) judge(ctx context.Context, in *rest.Submit) (*rest.Submission, *view.Submission, error) {
 	began := time.Now()
 	session, err := s.authorize(ctx)
 	if err != nil {
 		if outcomeOf(err) != outcomeRejected { // see call.Failed
-			s.api.metrics.submitted(nil, err, false, time.Since(began))
+			s.submitted(nil, err, time.Since(began))
 		}
-		return nil, "", err
+		return nil, nil, err
 	}
 
 	guess := new(rest.NewSubmission)
 	if err := s.api.guesses.Decode(in.Guess, guess); err != nil {
-		return nil, "", err
+		return nil, nil, err
 	}
 	guess.Address = s.address
 
-	recorded, err := s.api.game.Play.Submit(ctx, session, in.Key, *guess)
-	if !isMalformed(err) {
-		s.api.metrics.submitted(recorded, err, false, time.Since(began))
-	}
-	if err == nil {
-		receipt = s.api.game.Play.Receipt(ctx, session, guess, recorded)
-	}
-	return recorded, receipt, session.Recheck(ctx, err)
+	response, recorded, err := s.api.judge(ctx, session, in.Key, guess, s.submitted)
+	return response, recorded, session.Recheck(ctx, err)
+}
+
+// submitted counts a guess in the metrics.
+func (s *socket) submitted(recorded *view.Submission, err error, took time.Duration) {
+	s.api.metrics.submitted(recorded, err, false, took)
 }
 
 // authorize opens the session of a guess.
