@@ -12,7 +12,6 @@ import (
 	"path"
 	"reflect"
 	"slices"
-	"strings"
 
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/document"
@@ -277,9 +276,7 @@ func unknownTeamField(body []byte) string {
 	known := slices.Collect(reflect.TypeFor[rest.RehearsalTeam]().Fields())
 	for i, team := range in.Teams {
 		for _, name := range slices.Sorted(maps.Keys(team)) {
-			hasName := func(f reflect.StructField) bool { // in any case, as for encoding/json
-				return strings.EqualFold(f.Tag.Get("json"), name+",omitempty")
-			}
+			hasName := func(f reflect.StructField) bool { return f.Tag.Get("json") == name+",omitempty" }
 			if !slices.ContainsFunc(known, hasName) {
 				return view.Abbreviate(fmt.Sprintf("teams[%d].%s", i, name))
 			}

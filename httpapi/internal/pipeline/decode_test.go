@@ -1,8 +1,9 @@
 package pipeline
 
 import (
-	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"reflect"
@@ -55,7 +56,9 @@ func TestDecodeStrict(t *testing.T) {
 		{"brace after it", `{"name":"x"}}`, "there is something after the JSON object"},
 		{"cut off", `{"name":"x"`, "the JSON ends too early"},
 		{"cut off in a string", `{"name":"x`, "the JSON ends too early"},
-		{"no colon", `{"name" "x"}`, `not valid JSON at byte 9: invalid character '"' after object key`},
+		{"no colon", `{"name" "x"}`, `not valid JSON at byte 9: invalid character '"' after object name (expecting ':')`},
+		{"no JSON", `hello`, `not valid JSON at byte 1: invalid character 'h' at start of value`},
+		{"half an emoji", `{"name":"\ud83d"}`, ""},
 		{"not UTF-8", "{\"name\":\"\xff\"}", "the body is not valid UTF-8"},
 	} {
 		var in namedBody
@@ -70,8 +73,9 @@ func TestDecodeStrict(t *testing.T) {
 	}
 	var patch rest.TeamPatch
 	for body, want := range map[string]string{
-		`{"meta":{"a":[{"b":1,"b":2}]}}`:                                                           "meta.a[0].b: is given twice, or nests too deep",
-		`{"meta":` + strings.Repeat("[", 70) + strings.Repeat("]", 70) + `}`:                       "meta" + strings.Repeat("[0]", 65) + ": is given twice, or nests too deep",
+		`{"meta":{"a":1e999}}`:           "meta.a: is too large a number",
+		`{"meta":{"a":[{"b":1,"b":2}]}}`: "meta.a[0].b: is given twice",
+		`{"meta":` + strings.Repeat("[", 70) + strings.Repeat("]", 70) + `}`:                       "meta" + strings.Repeat("[0]", 64) + ": is nested too deeply; at most 64 levels",
 		`{"meta":` + strings.Repeat("[", maxNesting) + "1" + strings.Repeat("]", maxNesting) + `}`: "",
 	} {
 		err := DecodeStrict([]byte(body), &patch)
@@ -90,6 +94,10 @@ func TestNestedRequestsAreStrict(t *testing.T) {
 		{new(rest.NewResultsPreview), `{"rejudge":{"revok":true}}`, "rejudge.revok: is not a field of this request"},
 		{new(rest.NewResultsPreview), `{"rejudge":{"mark":{"answer":"a"}}}`, "rejudge.mark.right: is missing"},
 		{new(rest.OwnerPatch), `{"quota":{"webhook":false}}`, "quota.webhook: is not a field of this request"},
+		{new(rest.NewDecisions), `{"decisions":[{"item":"a"},{"item":"b","accept":{"bonsu":1}}]}`, "decisions[1].accept.bonsu: is not a field of this request"},
+		{new(rest.HuntChange), `{"add_teams":[{"name":"a","Kind":"test"}],"start":{}}`, "add_teams[0].Kind: is not a field of this request; start.at: is missing"},
+		{new(rest.HuntChange), `{"reset_teams":["a",null,7],"pause":[{}],"freeze":{"a":[]},"add_teams":"a"}`, "reset_teams[1]: must not be null: leave it out instead; " +
+			"reset_teams[2]: must be a string, not number; pause: must be an object, not array; freeze: must be true or false, not object; add_teams: must be a list, not string"},
 	} {
 		if err := DecodeStrict([]byte(tt.body), tt.into); err == nil || err.Error() != tt.want {
 			t.Errorf("%s: got %v, want %q", tt.body, err, tt.want)
@@ -104,6 +112,84 @@ func TestNestedRequestsAreStrict(t *testing.T) {
 	var owner rest.OwnerPatch
 	if err := DecodeStrict([]byte(`{"quota":{"hunts":2}}`), &owner); err != nil || *owner.Quota.Hunts != 2 {
 		t.Errorf("got %+v, %v", owner.Quota, err)
+	}
+}
+
+func TestWhatIsNotStrict(t *testing.T) {
+	var rehearsal rest.NewRehearsal
+	const document = `{"any": [null, {"Thing": 1}]}`
+	err := DecodeStrict([]byte(`{"document":`+document+`,"teams":[{"name":"Owls","division":"d"}]}`), &rehearsal)
+	if err != nil || string(rehearsal.Document) != document || rehearsal.Teams[0].Division != "d" {
+		t.Errorf("got %+v, %v", rehearsal, err)
+	}
+}
+
+// A line of a batch gets its key back, also if a wrong field precedes the key.
+func TestFieldsAfterAnErrorAreDecoded(t *testing.T) {
+	var in namedBody
+	if err := DecodeStrict([]byte(`{"id":{"a":[1]},"colour":[{}],"id":"","name":"x"}`), &in); err == nil || in.Name != "x" {
+		t.Errorf("got %+v, %v", in, err)
+	}
+}
+
+// TestEveryRequestCanBeDecoded fills each field of each endpoint's body, and sends that as the Go client does.
+func TestEveryRequestCanBeDecoded(t *testing.T) {
+	for _, op := range rest.Operations() {
+		if op.In == nil || op.In.Kind() != reflect.Struct {
+			continue
+		}
+		sent := reflect.New(op.In)
+		fillBody(sent.Elem())
+		body, err := json.Marshal(sent.Interface())
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		got := reflect.New(op.In).Interface()
+		if err := DecodeStrict(body, got); err != nil || !reflect.DeepEqual(got, sent.Interface()) {
+			t.Errorf("%s: %s was read as %+v, %v", op.ID, body, got, err)
+		}
+	}
+}
+
+// fillBody gives v, and all that it holds, a value other than zero.
+func fillBody(v reflect.Value) {
+	switch {
+	case v.Type() == reflect.TypeFor[json.RawMessage]():
+		v.SetBytes([]byte(`{"a":[null]}`))
+	case v.Kind() == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		fillBody(v.Elem())
+	case v.Kind() == reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		fillBody(v.Index(0))
+	case v.Kind() == reflect.Struct:
+		for _, f := range bodyFields(v.Type()) {
+			fillBody(v.FieldByIndex(f.index))
+		}
+	case v.Kind() == reflect.String:
+		v.SetString("ä<")
+	case v.Kind() == reflect.Bool:
+		v.SetBool(true)
+	default: // this panics for a map or an interface, within which the decoder would not be strict
+		v.Set(reflect.ValueOf(7).Convert(v.Type()))
+	}
+}
+
+func BenchmarkDecodeGuess(b *testing.B) {
+	for name, body := range map[string]string{
+		"answer":   `{"clue":"gate","answer":"an answer of usual length"}`,
+		"position": `{"clue":"gate","position":{"lat":47.20575,"lon":8.5,"accuracy_m":12}}`,
+	} {
+		b.Run(name, func(b *testing.B) {
+			data := []byte(body)
+			b.ReportAllocs()
+			for b.Loop() {
+				if err := DecodeStrict(data, new(rest.NewSubmission)); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }
 
@@ -125,8 +211,8 @@ func TestAllFieldErrorsAreReported(t *testing.T) {
 	}
 }
 
-// decodeFlat agrees with decodeFields on the body of every endpoint, or declines.
-func FuzzDecodeFlat(f *testing.F) {
+// What the strict decoder accepts as the body of any endpoint, the library alone decodes identically.
+func FuzzDecodeStrict(f *testing.F) {
 	for _, s := range []string{
 		`{"key":"k","team":"t","clue":"c","answer":"a"}`,
 		`{"key":"k","team":"t","clue":"c","answer":"ä","at":"2022-08-26T22:03:28.028089Z"}`,
@@ -136,6 +222,8 @@ func FuzzDecodeFlat(f *testing.F) {
 		`{"id":"i","name":"n","kind":"k","division":"d"}`, `{"id":"i"}`, `{"name":"n","position":2}`,
 		` { "clue" : "c" , "answer" : "a\n" } `, `{"clue":"c","answer":"a","player":"p"}`, `{"clue":"c","answer":"a",}`,
 		`{"clue":"c","clue":"d","answer":"a"}`, `{"answer":"a"}`, `{}`, `{`, ``, `{"clue":"c","answer":"a"}x`, "{\"clue\":\"\x7f\",\"answer\":\"\xff\"}",
+		`{"name":"x","meta":{"a":1},"status":"hidden"}`, `{"meta":[1,{"b":{}}]}`, `{"name":null}`, `{"a":{"b":1,"b":2}}`,
+		`{"categories":[]}`, `{"add_teams":[{"name":"n"}],"start":{"at":"2022-08-26T22:03:28Z"}}`, `[`, `{}{}`,
 	} {
 		f.Add([]byte(s))
 	}
@@ -145,38 +233,17 @@ func FuzzDecodeFlat(f *testing.F) {
 				continue
 			}
 			got := reflect.New(op.In).Interface()
-			want := reflect.New(op.In).Interface()
-			err := DecodeStrict(b, got)
-			wantErr := decodeFields(b, want)
-			if (err == nil) != (wantErr == nil) || (err == nil && !reflect.DeepEqual(got, want)) {
-				t.Fatalf("%q: got %+v, %v; want %+v, %v", b, got, err, want, wantErr)
+			if err := DecodeStrict(b, got); err != nil {
+				if fsm.KindOf(err) != fsm.Invalid {
+					t.Fatalf("%q: %v", b, err)
+				}
+				continue
 			}
-		}
-	})
-}
 
-// What the strict decoder accepts, encoding/json decodes identically.
-func FuzzDecodeStrict(f *testing.F) {
-	for _, s := range []string{
-		`{"name":"x","meta":{"a":1},"status":"hidden"}`, `{"meta":[1,{"b":{}}]}`, `{"name":null}`, `{"name":"\ud800"}`,
-		`{"reason":"x","reason":"y"}`, `{"a":{"b":1,"b":2}}`, `[`, `{"name":"x"}{"name":"y"}`,
-	} {
-		f.Add([]byte(s))
-	}
-	f.Fuzz(func(t *testing.T, b []byte) {
-		var got, want rest.TeamPatch
-		if DecodeStrict(b, &got) != nil {
-			return
-		}
-		dec := json.NewDecoder(bytes.NewReader(b))
-		dec.DisallowUnknownFields()
-		if err := dec.Decode(&want); err != nil {
-			t.Fatalf("%q: taken, but %v", b, err)
-		}
-		g, err1 := json.Marshal(got)
-		w, err2 := json.Marshal(want)
-		if err1 != nil || err2 != nil || !bytes.Equal(g, w) {
-			t.Fatalf("%q: read as %s, want %s (%v, %v)", b, g, w, err1, err2)
+			want := reflect.New(op.In).Interface()
+			if err := jsonv2.Unmarshal(b, want, jsontext.AllowInvalidUTF8(true)); err != nil || !reflect.DeepEqual(got, want) {
+				t.Fatalf("%q: got %+v; want %+v, %v", b, got, want, err)
+			}
 		}
 	})
 }

@@ -115,7 +115,8 @@ func TestRehearsalReportsUnknownFieldsOfTeams(t *testing.T) {
 	const hunt = `{"document": {"id": "a", "clues": [{"id": "z", "answers": ["x"]}]}`
 	s := newServer(t)
 	for teams, want := range map[string]string{
-		`[{"time_limit": "1h"}, {"Time_Limit": "2h"}]`:   "",
+		`[{"time_limit": "1h"}, {"Time_Limit": "2h"}]`:   "teams[1].Time_Limit",
+		`[{"time_limit": "1h"}, {"time_limit": "2h"}]`:   "",
 		`[{"time_limit": "1h"}, {"timeLimit": "2h"}]`:    "teams[1].timeLimit",
 		`[{"id": "red", "name": "Red"}, {"id": "blue"}]`: "teams[0].id",
 	} {
