@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -19,7 +20,7 @@ import (
 // addDocumentsAhead adds the documents that exist now.
 func (j *job) addDocumentsAhead(ctx context.Context) error {
 	// An outdated catalog could name the document of a hunt that was deleted before the backup began.
-	if err := retry(ctx, func() error { return j.conf.Meta.ReadIndex(ctx) }); err != nil {
+	if err := delay.Retry(ctx, whileUnavailable, func() error { return j.conf.Meta.ReadIndex(ctx) }); err != nil {
 		return err
 	}
 
@@ -56,7 +57,7 @@ func (j *job) addDocument(ctx context.Context, st *controller.State, h *catalog.
 
 	var content []byte
 	var err error
-	_ = retry(ctx, func() error {
+	_ = delay.Retry(ctx, whileUnavailable, func() error {
 		if content, err = j.conf.Blobs.Documents.Read(ctx, st, h); errors.Is(err, engine.ErrDocumentLost) {
 			return nil
 		}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -58,7 +57,8 @@ func (j *job) addFiles(parent context.Context, files fileSet, missing missingFun
 			break
 		}
 		workers.Go(func() error {
-			if err := retry(ctx, func() error { return j.addFile(ctx, refs, missing) }); err != nil {
+			err := delay.Retry(ctx, whileUnavailable, func() error { return j.addFile(ctx, refs, missing) })
+			if err != nil {
 				return fmt.Errorf("back up file %x of hunt %s: %w", hash, refs[0].Hunt.ID, err)
 			}
 			return nil
@@ -178,18 +178,8 @@ func (s *Service) serveReference(
 	return resp, err
 }
 
-// retry repeats f while it returns Unavailable, for at most retryTimeout after its first failure. A transfer over a
-// slow link may have made progress for much longer before that.
-func retry(ctx context.Context, f func() error) error {
-	var deadline time.Time
-	for attempt := 0; ; attempt++ {
-		err := f()
-		if attempt == 0 {
-			deadline = time.Now().Add(retryTimeout)
-		}
-		if err == nil || fsm.KindOf(err) != fsm.Unavailable || time.Now().After(deadline) ||
-			!delay.Backoff(ctx, attempt) {
-			return err
-		}
-	}
+// whileUnavailable is how a backup retries a read from the cluster.
+var whileUnavailable = delay.Policy{
+	If:  func(err error) bool { return fsm.KindOf(err) == fsm.Unavailable },
+	For: retryTimeout,
 }

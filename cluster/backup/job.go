@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"io"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/table"
@@ -124,7 +125,7 @@ var errFinalized = fsm.Errorf(fsm.Unavailable, "an upgrade was finalized during 
 
 func (j *job) addController(ctx context.Context) error {
 	// The barrier makes the state later than that of every partition in the archive (invariant 2).
-	if err := retry(ctx, func() error { return j.conf.Meta.ReadIndex(ctx) }); err != nil {
+	if err := delay.Retry(ctx, whileUnavailable, func() error { return j.conf.Meta.ReadIndex(ctx) }); err != nil {
 		return err
 	}
 	st := j.conf.Meta.State()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller/table"
@@ -56,7 +57,7 @@ func (j *job) addPartitions(ctx context.Context) error {
 
 // awaitPartition returns the partition that begins at a slot, once its split has been published.
 func (j *job) awaitPartition(ctx context.Context, first fsm.Slot) (row table.Partition, _ error) {
-	err := retry(ctx, func() error {
+	err := delay.Retry(ctx, whileUnavailable, func() error {
 		st := j.conf.Meta.State()
 		if row, _ = st.Partition(st.PartitionOf(first)); row.Range.First != first {
 			return fsm.Errorf(fsm.Unavailable, "partition %d has not finished its split at slot %d", row.ID, first)

@@ -1,4 +1,4 @@
-// Package delay provides cancelable sleeps and jittered backoff.
+// Package delay provides cancelable sleeps, jittered backoff and retries.
 package delay
 
 import (
@@ -32,9 +32,9 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 
 // Backoff waits before a retry inside the cluster, for a random time whose limit doubles with each
 // attempt, counted from 0. It returns false if ctx ends first.
-func Backoff(ctx context.Context, attempt int) bool {
-	return Sleep(ctx, Jitter(double(MinBackoff, MaxBackoff, attempt)))
-}
+func Backoff(ctx context.Context, attempt int) bool { return Sleep(ctx, backoff(attempt)) }
+
+func backoff(attempt int) time.Duration { return Jitter(double(MinBackoff, MaxBackoff, attempt)) }
 
 // Jitter returns half of MinBackoff plus a random time below limit, which it clamps to the range
 // from MinBackoff to MaxBackoff.

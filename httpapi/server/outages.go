@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -87,19 +88,22 @@ var errOutage = fmt.Errorf("the store was unavailable for %.0f minutes (%w)",
 
 // retry repeats an attempt for as long as an outage may be the cause of its error.
 func (d retryingDestination) retry(ctx context.Context, attempt func() error) error {
-	began := time.Now()
-	for n := 0; ; n++ {
-		err := attempt()
-		switch {
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case !d.observe(err):
-			return err
-		case time.Since(began) >= outageLimit:
-			return fmt.Errorf("%w: %v", errOutage, err) // not wrapped, because it may claim that a name is missing
-		}
-		delay.Sleep(ctx, delay.Exponential(minOutagePause, maxOutagePause, n))
+	outage := false
+	policy := delay.Policy{
+		If:    func(error) bool { return outage },
+		For:   outageLimit,
+		Pause: func(n int, _ error) time.Duration { return delay.Exponential(minOutagePause, maxOutagePause, n) },
 	}
+	err := delay.Retry(ctx, policy, func() error {
+		err := attempt()
+		outage = ctx.Err() == nil && d.observe(err)
+		return err
+	})
+
+	if ctx.Err() == nil && outage {
+		return fmt.Errorf("%w: %v", errOutage, err) // not wrapped, because it may claim that a name is missing
+	}
+	return cmp.Or(ctx.Err(), err)
 }
 
 // Get returns format.ErrCorrupt for an object that has failed for all of outageLimit, if another object was readable

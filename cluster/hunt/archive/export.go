@@ -29,11 +29,7 @@ const retryTimeout = 40 * time.Second
 func retry(ctx context.Context, request func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
-	for attempt := 0; ; attempt++ {
-		if err := request(ctx); !call.Unconfirmed(err) || !delay.Backoff(ctx, attempt) {
-			return err
-		}
-	}
+	return delay.Retry(ctx, delay.Policy{If: call.Unconfirmed}, func() error { return request(ctx) })
 }
 
 // Variant says what an export has.

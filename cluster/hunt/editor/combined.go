@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"cairn/cluster/delay"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/standings"
@@ -87,20 +86,15 @@ func (e *Editor) comparePlan(ctx context.Context, act audit.Act, plan *combinedP
 func (e *Editor) ApplyCombined(
 	ctx context.Context, act audit.Act, hunt fsm.HuntRef, change *Combined,
 ) (*compiled.Hunt, error) {
-	// An edit and a freeze depend on the current version, so they are planned again if another change came first.
-	for attempt := 0; ; attempt++ {
+	err := Replan(ctx, func() error { // an edit and a freeze depend on the current version
 		plan, err := e.planCombined(ctx, act, hunt, change)
-		if err == nil {
-			err = e.commitPlan(ctx, act, plan)
+		if err != nil {
+			return err
 		}
-		if err == nil {
-			break
-		} else if fsm.KindOf(err) != fsm.PreconditionFailed {
-			return nil, err
-		}
-		if !delay.Backoff(ctx, attempt) {
-			return nil, fsm.Errorf(fsm.Unavailable, "the hunt keeps changing; try again")
-		}
+		return e.commitPlan(ctx, act, plan)
+	})
+	if err != nil {
+		return nil, err
 	}
 
 	h, err := e.cache.Load(ctx, hunt)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
@@ -219,6 +220,18 @@ func (e *Editor) compileCommitted(ctx context.Context, entry catalog.Hunt, raw [
 func afterCommit(err error) error {
 	if errors.Is(err, engine.ErrDocumentUnavailable) || errors.Is(err, engine.ErrDocumentLost) {
 		return errUnconfirmed
+	}
+	return err
+}
+
+// Replan repeats a change that depends on the hunt's current version for as long as another change comes first. change
+// must read that version anew, and return PreconditionFailed if it has been replaced. If ctx ends before the change is
+// committed, Replan returns Unavailable.
+func Replan(ctx context.Context, change func() error) error {
+	overtaken := func(err error) bool { return fsm.KindOf(err) == fsm.PreconditionFailed }
+	err := delay.Retry(ctx, delay.Policy{If: overtaken}, change)
+	if err != nil && overtaken(err) {
+		return fsm.Errorf(fsm.Unavailable, "the hunt keeps changing; try again")
 	}
 	return err
 }

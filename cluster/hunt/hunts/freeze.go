@@ -3,10 +3,10 @@ package hunts
 import (
 	"context"
 
-	"cairn/cluster/delay"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/editor"
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -59,13 +59,12 @@ func (s *Service) SetFreeze(
 		return nil, err
 	}
 
-	// The new freeze depends on the current version, so the command is conditional, and is repeated if another change
-	// came first.
-	for attempt := 0; ; attempt++ {
+	var h *compiled.Hunt
+	err := editor.Replan(ctx, func() (err error) { // the new freeze depends on the current version
 		if err := session.Refresh(ctx); err != nil {
-			return nil, err
+			return err
 		}
-		h := session.Hunt()
+		h = session.Hunt()
 		set := catalog.Freeze{Set: true, Replaces: h.Document.FreezeAt}
 		set.At, set.Immediate = choose(h.FreezeInterval())
 
@@ -78,16 +77,11 @@ func (s *Service) SetFreeze(
 			set = catalog.Freeze{}
 		}
 
-		h, err := s.editor.SetFreeze(ctx, session.Act().Describe(action, "", detail), h, set)
-		if err != nil && fsm.KindOf(err) == fsm.PreconditionFailed {
-			if delay.Backoff(ctx, attempt) {
-				continue
-			}
-			err = fsm.Errorf(fsm.Unavailable, "the hunt keeps changing; try again")
-		}
-		if err != nil {
-			return nil, err
-		}
-		return s.fullView(session, h), nil
+		h, err = s.editor.SetFreeze(ctx, session.Act().Describe(action, "", detail), h, set)
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
+	return s.fullView(session, h), nil
 }

@@ -9,12 +9,12 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/editor"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -58,15 +58,12 @@ func (s *Service) RepairTime(ctx context.Context, session *access.Session) (Time
 	}
 
 	repair := timeRepair{service: s, hunt: session.Ref(), act: session.Act(), moveEvents: true}
-	for attempt := 0; ; attempt++ {
-		t, err := repair.run(ctx)
-		if err == nil || fsm.KindOf(err) != fsm.PreconditionFailed {
-			return t, err
-		}
-		if !delay.Backoff(ctx, attempt) {
-			return Time{}, fsm.Errorf(fsm.Unavailable, "the hunt keeps changing; try again")
-		}
-	}
+	var repaired Time
+	err := editor.Replan(ctx, func() (err error) {
+		repaired, err = repair.run(ctx)
+		return err
+	})
+	return repaired, err
 }
 
 // timeRepair plans and commits a rewind.

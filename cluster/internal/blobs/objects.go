@@ -40,10 +40,14 @@ type ObjectStore interface {
 	List(ctx context.Context, prefix string) iter.Seq2[string, error]
 }
 
-const (
-	putAttempts = 3
-	putBackoff  = 500 * time.Millisecond // times the number of failed attempts
-)
+const putBackoff = 500 * time.Millisecond // times the number of failed attempts
+
+// putAgain repeats the upload of an object, unless it has timed out.
+var putAgain = delay.Policy{
+	If:       func(err error) bool { return !errors.Is(err, os.ErrDeadlineExceeded) },
+	Attempts: 3,
+	Pause:    func(attempt int, _ error) time.Duration { return time.Duration(attempt+1) * putBackoff },
+}
 
 // slotPrefix returns the prefix of the keys of a slot's objects.
 //
@@ -126,18 +130,13 @@ func (u objectUpload) create(ctx context.Context, slot fsm.Slot) (location strin
 	// then remove whatever has that key.
 	var keys []string
 	err = u.inTurn(ctx, func(content io.ReadSeeker) error {
-		for attempt := 1; ; attempt++ {
+		return delay.Retry(ctx, putAgain, func() error {
 			key := fmt.Sprintf("%s%x-%s", s.slotPrefix(slot), u.blob.Hash, rand.Text())
 			keys = append(keys, key)
 			release := s.collector.hold(u.replica, key)
-			err := s.conf.Objects.Put(ctx, key, content, u.blob.Size)
-			release()
-
-			final := err == nil || attempt == putAttempts || errors.Is(err, os.ErrDeadlineExceeded)
-			if final || !delay.Sleep(ctx, time.Duration(attempt)*putBackoff) {
-				return err
-			}
-		}
+			defer release()
+			return s.conf.Objects.Put(ctx, key, content, u.blob.Size)
+		})
 	})
 
 	// Only this leader's collector knows of the upload. If the slot has had another leader meanwhile, that leader may

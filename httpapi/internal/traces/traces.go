@@ -163,17 +163,20 @@ func (s *sender) send(ctx context.Context, spans []trace.ReadOnlySpan) error {
 	if err != nil {
 		return err
 	}
+	return delay.Retry(ctx, resend, func() error { return s.post(ctx, body) })
+}
 
-	for attempt := 1; ; attempt++ {
-		err := s.post(ctx, body)
+// resend repeats an export that the collector has rejected for the moment, no sooner than the collector asks.
+var resend = delay.Policy{
+	If: func(err error) bool {
 		r, ok := errors.AsType[rejection](err)
-		if !ok || !slices.Contains(retryable, r.status) || attempt == sendAttempts {
-			return err
-		}
-		if !delay.Sleep(ctx, max(r.retryAfter, delay.Exponential(minRetry, sendTimeout, attempt-1))) {
-			return err
-		}
-	}
+		return ok && slices.Contains(retryable, r.status)
+	},
+	Attempts: sendAttempts,
+	Pause: func(attempt int, err error) time.Duration {
+		r, _ := errors.AsType[rejection](err)
+		return max(r.retryAfter, delay.Exponential(minRetry, sendTimeout, attempt))
+	},
 }
 
 // rejection is a collector's response other than a success.
