@@ -15,6 +15,9 @@ import (
 
 // This file parses YAML into the syntax trees of go.yaml.in/yaml/v3, for hunt files and configuration files. It adds
 // the line of a syntax error, and reads question marks and Unicode line separators as YAML 1.2 does.
+//
+// Version 4 of the library reports that line itself, but reads some valid hunt files differently: it rejects the
+// choices [+, -], and takes the first element of [Name:, Age] for an object.
 
 // YAMLSyntaxError describes input that is not YAML.
 type YAMLSyntaxError struct {

@@ -30,3 +30,21 @@ func TestSyntaxErrorLine(t *testing.T) {
 		}
 	}
 }
+
+// YAML 1.2 forbids these, or reads them differently, but organizers' files have them.
+func TestLooseYAMLKeepsItsMeaning(t *testing.T) {
+	for text, want := range map[string]string{
+		"a: [+, -]":         `{"a":["+","-"]}`,
+		"a: [Name:, Age]":   `{"a":["Name:","Age"]}`,
+		"a: {b: Name:}":     `{"a":{"b":"Name:"}}`,
+		"a: [x]# note":      `{"a":["x"]}`,
+		"a:\n  b: {\nc: d}": `{"a":{"b":{"c":"d"}}}`,
+	} {
+		draft, err := ParseDraftYAML(t.Context(), []byte(text))
+		if err != nil {
+			t.Errorf("%q: %v", text, err)
+		} else if got := string(draft.JSON()); got != want {
+			t.Errorf("%q: got %s, want %s", text, got, want)
+		}
+	}
+}
