@@ -85,8 +85,8 @@ func stem(id fsm.HuntID) fsm.HuntID {
 
 // HasRandomSuffix reports whether an id ends like the id of an owner's hunt.
 func HasRandomSuffix(id fsm.HuntID) bool {
-	i := strings.LastIndexByte(string(id), '-')
-	return i > 0 && looksRandom(string(id[i+1:]))
+	name, suffix, _ := strings.CutLast(string(id), "-")
+	return name != "" && looksRandom(suffix)
 }
 
 // looksRandom reports whether a part of an id has the form of a suffix. That changes at least twice between letters

@@ -85,10 +85,8 @@ func (s *Set) WiFi() string {
 
 // HomeURL returns the URL of the home page, which takes a card's code and is shorter to type than the hunt's URL.
 func (s *Set) HomeURL() string {
-	if i := strings.LastIndex(s.URL, "/h/"); i >= 0 {
-		return s.URL[:i]
-	}
-	return s.URL
+	home, _, _ := strings.CutLast(s.URL, "/h/")
+	return home
 }
 
 // Station is one of the hunt's stations, or a code that belongs to one clue.

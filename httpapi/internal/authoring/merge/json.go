@@ -98,9 +98,9 @@ func get(value any, path string) any {
 
 // put sets the field at a path, or removes it if value is nil. It does nothing if the field's parent is absent.
 func put(parent object, path string, value any) {
-	if i := strings.LastIndex(path, "."); i >= 0 {
-		parent, _ = get(parent, path[:i]).(object)
-		path = path[i+1:]
+	if above, name, nested := strings.CutLast(path, "."); nested {
+		parent, _ = get(parent, above).(object)
+		path = name
 	}
 	if value == nil {
 		delete(parent, path)
