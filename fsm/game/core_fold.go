@@ -107,7 +107,7 @@ func (h *hunt) updateTotals(t *state.Team, rec *record) {
 	default: // a guess that neither solves nor costs anything
 		return
 	}
-	h.ReplaceChange(changedAt, t.ChangedAt)
+	h.ReplaceChange(t.ID, changedAt, t.ChangedAt)
 }
 
 // movesRelease reports whether rec can change the release of a solved clue, which is the time at which the team got the

@@ -19,7 +19,7 @@ func (h *Hunt) Compare(other *Hunt) error {
 		!slices.Equal(h.Numbers, other.Numbers) {
 		return fmt.Errorf("hunt state is %v, restored %v", h.Durable, other.Durable)
 	}
-	if !reflect.DeepEqual(h.Tally, other.Tally) {
+	if !h.Tally.equal(&other.Tally) {
 		return fmt.Errorf("statistics are %+v, restored %+v", h.Tally, other.Tally)
 	}
 	sameCode := func(a, b *state.Team) bool { return a.ID == b.ID && a.JoinCode == b.JoinCode }
@@ -48,7 +48,7 @@ func (h *Hunt) Compare(other *Hunt) error {
 		}
 		divisions = append(divisions, t.Division)
 	}
-	if !reflect.DeepEqual(h.Tally, other.Tally) {
+	if !h.Tally.equal(&other.Tally) {
 		return fmt.Errorf("statistics are %+v, recounted %+v", h.Tally, other.Tally)
 	}
 

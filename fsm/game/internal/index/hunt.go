@@ -238,22 +238,7 @@ func (h *Hunt) Remove(t *state.Team) {
 	if t.Competes() {
 		h.CountTeam(t, -1)
 	}
-	h.ReplaceChange(t.ChangedAt, 0)
-}
-
-// ReplaceChange updates Tally.Newest, the latest ChangedAt of all teams, after one team's ChangedAt has gone from
-// before to after. If the time has decreased and was the latest, it scans the teams for the new latest. Only staff can
-// cause that, by removing the team or by a solve that frees the team's latest charge.
-func (h *Hunt) ReplaceChange(before, after fsm.Time) {
-	if after >= before || before != h.Tally.Newest {
-		h.Tally.Newest = max(h.Tally.Newest, after)
-		return
-	}
-	h.Tally.Newest = 0
-	h.Teams.Scan(func(_ fsm.TeamID, other *state.Team) bool {
-		h.Tally.Newest = max(h.Tally.Newest, other.ChangedAt)
-		return h.Tally.Newest < before
-	})
+	h.ReplaceChange(t.ID, t.ChangedAt, 0)
 }
 
 // SetProgress stores p as t's progress on its clue, and updates the statistics. For state.NoClue, which stands for the

@@ -46,7 +46,7 @@ func newSolveIndex() *solveIndex {
 		solves: ordered.NewSet(func(a, b indexedSolve) bool {
 			return cmp.Or(cmp.Compare(a.clue, b.clue), cmp.Compare(a.solver, b.solver), a.Compare(b.FirstSolve)) < 0
 		}),
-		changes: ordered.NewSet(func(a, b view.FirstSolve) bool { return a.Compare(b) < 0 }),
+		changes: newChangeIndex(),
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 )
 
 // tally holds the statistics of the competing teams, which are all but the test, guest, hidden and disqualified teams.
@@ -16,6 +17,19 @@ type tally struct {
 	Verdicts [view.Verdicts]int
 	clues    []clueTally // by clue number
 	Newest   fsm.Time    // the latest Totals.ChangedAt of any team
+
+	// changes has each team whose ChangedAt is not 0. It is nil until Newest has to go back; see ReplaceChange.
+	changes ordered.Set[view.FirstSolve]
+}
+
+// equal compares the statistics, but not what only speeds up their updates.
+func (t *tally) equal(other *tally) bool {
+	sameClue := func(a, b clueTally) bool {
+		return a.solved == b.solved && a.ranked == b.ranked && a.attempts == b.attempts &&
+			slices.Equal(a.first.shown(), b.first.shown())
+	}
+	return t.teams == other.teams && t.Verdicts == other.Verdicts && t.Newest == other.Newest &&
+		slices.EqualFunc(t.clues, other.clues, sameClue)
 }
 
 type clueTally struct {
@@ -25,25 +39,28 @@ type clueTally struct {
 	first    firstSolves
 }
 
-// add adds (sign 1) or removes (sign -1) a team's progress on the clue. It reports whether it has removed one of the
-// first solves, in which case the caller must find the solve that moves up.
-func (c *clueTally) add(t *state.Team, p *state.ProgressRow, attempts uint32, sign int) (lostFirst bool) {
+// add adds (sign 1) or removes (sign -1) a team's progress on the clue. After a removal, the caller must check whether
+// the first solves have run out.
+func (c *clueTally) add(t *state.Team, p *state.ProgressRow, attempts uint32, sign int) {
+	c.count(p, attempts, sign)
+	switch solve := (view.FirstSolve{At: p.SolvedAt, Team: t.ID}); {
+	case !p.Ranked || t.IsVisitor(): // see holdsFirstSolves
+	case sign > 0:
+		c.first.add(solve)
+	default:
+		c.first.remove(solve)
+	}
+}
+
+// count is add without the first solves.
+func (c *clueTally) count(p *state.ProgressRow, attempts uint32, sign int) {
 	c.attempts += sign * int(attempts)
 	if p.Solved {
 		c.solved += sign
 	}
-	if !p.Ranked {
-		return false
+	if p.Ranked {
+		c.ranked += sign
 	}
-	c.ranked += sign
-	if t.IsVisitor() { // the oldest visitor would hold the first solves, so each eviction would need a scan
-		return false
-	}
-	if sign < 0 {
-		return c.first.remove(view.FirstSolve{At: p.SolvedAt, Team: t.ID})
-	}
-	c.first.add(view.FirstSolve{At: p.SolvedAt, Team: t.ID})
-	return false
 }
 
 func newTally(h *state.Ruleset) tally {
@@ -52,31 +69,6 @@ func newTally(h *state.Ruleset) tally {
 		clues[n].first.limit = max(1, int(h.Scored(uint32(n)).Bonuses))
 	}
 	return tally{clues: clues}
-}
-
-// firstSolves holds the earliest of the solves that were added, in order.
-type firstSolves struct {
-	solves []view.FirstSolve
-	limit  int
-}
-
-func (f *firstSolves) add(s view.FirstSolve) {
-	if len(f.solves) == f.limit && s.Compare(f.solves[f.limit-1]) >= 0 {
-		return
-	}
-	if i, known := slices.BinarySearchFunc(f.solves, s, view.FirstSolve.Compare); !known {
-		f.solves = slices.Insert(f.solves[:min(len(f.solves), f.limit-1)], i, s)
-	}
-}
-
-// remove removes a solve, and reports whether f held it.
-func (f *firstSolves) remove(s view.FirstSolve) bool {
-	i, known := slices.BinarySearchFunc(f.solves, s, view.FirstSolve.Compare)
-	if known {
-		// nil if empty, as after a restore
-		f.solves = append([]view.FirstSolve(nil), slices.Delete(f.solves, i, i+1)...)
-	}
-	return known
 }
 
 // recount derives the statistics from the teams.
@@ -89,7 +81,7 @@ func (h *Hunt) recount() {
 
 // count adds a team to statistics that do not include it yet. A team that does not compete counts only toward Newest.
 func (h *Hunt) count(t *state.Team) {
-	h.Tally.Newest = max(h.Tally.Newest, t.ChangedAt)
+	h.ReplaceChange(t.ID, 0, t.ChangedAt)
 	if t.Competes() {
 		h.CountTeam(t, 1)
 	}
@@ -102,44 +94,70 @@ func (h *Hunt) CountTeam(t *state.Team, sign int) {
 	for v, n := range t.Verdicts {
 		h.Tally.Verdicts[v] += sign * int(n)
 	}
-	var lost []uint32
+
+	ranOut := false
 	for i := range t.Clues.Rows {
-		if row := &t.Clues.Rows[i]; h.Tally.clues[row.Clue].add(t, row, t.Clues.Attempts(row), sign) {
-			lost = append(lost, uint32(row.Clue))
-		}
+		row := &t.Clues.Rows[i]
+		c := &h.Tally.clues[row.Clue]
+		c.add(t, row, t.Clues.Attempts(row), sign)
+		ranOut = ranOut || c.first.hasRunOut()
 	}
-	h.findFirstSolves(lost...)
+	if ranOut {
+		h.findFirstSolves()
+	}
 }
 
-// countProgress accounts for a change in the progress of a competing team.
+// countProgress accounts for a change in the progress of a competing team, which already has the new progress.
 func (h *Hunt) countProgress(t *state.Team, before, after *state.Progress) {
 	c := &h.Tally.clues[after.Clue]
-	lost := c.add(t, new(before.Row()), before.Attempts, -1)
-	c.add(t, new(after.Row()), after.Attempts, 1)
-	if lost && !after.Ranked {
-		h.findFirstSolves(after.Clue)
+	was, is := before.Row(), after.Row()
+	if sameSolve := was.Ranked == is.Ranked && was.SolvedAt == is.SolvedAt; sameSolve {
+		c.count(&is, after.Attempts, 1)
+		c.count(&was, before.Attempts, -1)
+		return
+	}
+
+	// In this order, a first solve that only becomes earlier leaves no gap.
+	c.add(t, &is, after.Attempts, 1)
+	c.add(t, &was, before.Attempts, -1)
+	if c.first.hasRunOut() {
+		h.findFirstSolves()
 	}
 }
 
-// findFirstSolves refills the first solves of some clues after a solve was removed from them. The clues must be in
-// ascending order. It scans all teams, which only an organizer's change can make necessary.
-func (h *Hunt) findFirstSolves(clues ...uint32) {
-	if len(clues) == 0 {
+// ReplaceChange updates Tally.Newest, the latest ChangedAt of all teams, after one team's ChangedAt has gone from
+// before to after. It is 0 for a team that is not in the hunt.
+//
+// Only staff can make the latest time go back, by removing the team or by a solve that frees the team's latest charge.
+// The teams are then indexed by their times, because a reset may go on to remove the next latest team, and so on.
+func (h *Hunt) ReplaceChange(id fsm.TeamID, before, after fsm.Time) {
+	t := &h.Tally
+	index := func(id fsm.TeamID, at fsm.Time) {
+		if at != 0 {
+			t.changes.Set(view.FirstSolve{At: at, Team: id})
+		}
+	}
+
+	switch {
+	case t.changes != nil:
+		t.changes.Delete(view.FirstSolve{At: before, Team: id})
+		index(id, after)
+	case after >= before || before != t.Newest:
+		t.Newest = max(t.Newest, after)
 		return
-	}
-	for t := range h.AllTeams() {
-		if !t.Competes() || t.IsVisitor() {
-			continue
-		}
-		state.CountSteps(1)
-		first, _ := t.Clues.Search(clues[0])
-		end, _ := t.Clues.Search(clues[len(clues)-1] + 1)
-		for _, row := range t.Clues.Rows[first:end] {
-			if _, wanted := slices.BinarySearch(clues, uint32(row.Clue)); wanted && row.Ranked {
-				h.Tally.clues[row.Clue].first.add(view.FirstSolve{At: row.SolvedAt, Team: t.ID})
-			}
+	default:
+		t.changes = newChangeIndex()
+		for other := range h.AllTeams() {
+			index(other.ID, other.ChangedAt)
 		}
 	}
+	newest, _ := t.changes.Max()
+	t.Newest = newest.At
+}
+
+// newChangeIndex returns an empty set of teams, ordered by their ChangedAt.
+func newChangeIndex() ordered.Set[view.FirstSolve] {
+	return ordered.NewSet(func(a, b view.FirstSolve) bool { return a.Compare(b) < 0 })
 }
 
 func (h *Hunt) Stats() view.Stats {
