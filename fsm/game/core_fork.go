@@ -57,7 +57,8 @@ func NewFork(encoded []byte, names []ClueNames) (*Fork, error) {
 	if err := h.SetRules(s.LogTime, s.Rules.Version, &s.Rules.Rules); err != nil {
 		return nil, err
 	}
-	copy(h.Gates.Current.Routes, s.Rules.Routes) // in place, because the gates point to them
+	copy(h.Gates.Current.Routes, s.Rules.Routes)
+	h.Gates = h.IndexGates(h.Durable.Revisions, h.Gates.Current) // the stops are now in the team's order
 
 	journal := new(partition.Journal)
 	for i, rec := range s.Records {

@@ -288,7 +288,7 @@ func (h *modelHunt) routeOrder(t *modelTeam, r *rules.Hunt, round string) []int 
 	for _, v := range h.versions {
 		first, last := roundOf(v.Hunt, round)
 		if v.until >= t.Created && routeOf(v.Hunt, round).Spread && len(first)+len(last) > 0 {
-			for _, i := range state.Williams(len(first), row) {
+			for _, i := range williams(len(first), row) {
 				design = append(design, v.Clues[first[i]].ID)
 			}
 			break

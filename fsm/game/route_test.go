@@ -10,7 +10,6 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
@@ -61,13 +60,48 @@ func sharing[T comparable](orders [][]T) (station, leg int) {
 	return slices.Max(slices.Collect(maps.Values(stations))), slices.Max(slices.Collect(maps.Values(legs)))
 }
 
+// williams is the plain definition of a row of the design that spread routes follow.
+func williams(n int, row uint32) []int {
+	if n == 0 {
+		return nil
+	}
+
+	units := []int{1, n - 1}
+	for u := 2; u < n-u; u++ {
+		if gcd(u, n) == 1 {
+			units = append(units, u, n-u)
+		}
+	}
+
+	first := int(row % uint32(n))
+	u := units[row/uint32(n)%uint32(len(units))]
+	order := make([]int, n)
+	for step := range order {
+		offset := (step + 1) / 2
+		if step%2 == 0 {
+			offset = n - offset
+		}
+		order[step] = (first + u*offset) % n
+	}
+	return order
+}
+
+func gcd(a, b int) int {
+	for b != 0 {
+		rest := a % b
+		a = b
+		b = rest
+	}
+	return a
+}
+
 // TestWilliamsIsBalanced compares the design with the lower bound of ceil(teams/stations) for
 // both measures. With an odd number of stations, a leg can have one team more.
 func TestWilliamsIsBalanced(t *testing.T) {
 	for n := 2; n <= 25; n++ {
 		var orders [][]int
 		for teams := 1; teams <= 5*n; teams++ {
-			order := state.Williams(n, uint32(teams-1))
+			order := williams(n, uint32(teams-1))
 			if sorted := slices.Compact(slices.Sorted(slices.Values(order))); len(sorted) != n {
 				t.Fatalf("%v is not an order of %d stations", order, n)
 			}

@@ -61,7 +61,7 @@ func (h *Ruleset) indexDivisions() {
 // DivisionHas reports whether t's division has a clue. A team that an edit has left in no declared division has only
 // the clues that every division has.
 func (h *Ruleset) DivisionHas(t *Team, clue uint16) bool {
-	return h.courses[h.divisions[t.Division]].has(uint32(clue))
+	return h.courses == nil || h.courses[h.divisions[t.Division]].has(uint32(clue))
 }
 
 // LacksDivision reports whether the hunt declares divisions, and t is in none of them.

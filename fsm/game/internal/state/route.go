@@ -2,10 +2,7 @@ package state
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-
-	"github.com/cespare/xxhash/v2"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -33,32 +30,36 @@ func (r *route) stations() []Stop {
 	return r.Stops
 }
 
-// releaseTimes returns when the route releases each clue to a team, by clue number. It omits the clues that the route
-// releases only after further play. For example, with Open = 2 the first two stops are released at once, and the third
-// when the team gets past either of them. The finish clue waits for all other stops.
-func (r *route) releaseTimes(u *Unlocks) map[uint16]fsm.Time {
-	expected := min(u.T.Clues.Len()+r.Open, len(r.Stops))
-	times := make(map[uint16]fsm.Time, expected)
-	passed := make([]fsm.Time, 0, expected) // when the earlier stops ceased to be pending, sorted
-	for i, s := range r.Order(u.H, u.T) {
+// releaseTimes returns when the route releases each stop to a team, by the stop's position in Stops. The time is Never
+// for a stop that the route releases only after further play. For example, with Open = 2 the first two stops are
+// released at once, and the third when the team gets past either of them. The finish clue waits for all other stops.
+func (r *route) releaseTimes(u *Unlocks) []fsm.Time {
+	times := slices.Repeat([]fsm.Time{fsm.Never}, len(r.Stops))
+	passed := make([]fsm.Time, 0, 64) // when the earlier stops ceased to be pending, sorted
+	order := r.orderOf(u.H, u.T)
+	for step := range r.Stops {
 		open := r.Open
-		if r.Finish && i == len(r.Stops)-1 {
+		if r.Finish && step == len(r.Stops)-1 {
 			open = 1
 		}
 
 		var released fsm.Time
-		if i >= open {
-			released = passed[i-open]
+		if step >= open {
+			released = passed[step-open]
 		}
 		// The pending stops that hold this stop back also hold back all later stops. At the third of 200 questions, a
 		// guess thus looks at three stops.
 		if released == fsm.Never {
 			break
 		}
-		times[s.Clue] = released
+		i := order.stop(step)
+		times[i] = released
 
-		at := s.passedAt(u)
-		j, _ := slices.BinarySearch(passed, at)
+		// Stops are mostly passed in order, so the search begins at the end.
+		at, j := r.Stops[i].passedAt(u), len(passed)
+		if j > 0 && at < passed[j-1] {
+			j, _ = slices.BinarySearch(passed, at)
+		}
 		passed = slices.Insert(passed, j, at)
 	}
 	return times
@@ -66,7 +67,11 @@ func (r *route) releaseTimes(u *Unlocks) map[uint16]fsm.Time {
 
 // passedAt returns when a stop ceased to be pending for a team, or never.
 func (s Stop) passedAt(u *Unlocks) fsm.Time {
-	return min(u.progress(uint32(s.Clue)).passedAt(u.T), cmp.Or(s.Closes, fsm.Never))
+	at, known := u.plainDoneAt(uint32(s.Clue))
+	if !known {
+		at = u.progress(uint32(s.Clue)).passedAt(u.T)
+	}
+	return min(at, cmp.Or(s.Closes, fsm.Never))
 }
 
 // heldBack reports whether the route had certainly not released stop i by a time, judging only from the few stops
@@ -87,37 +92,18 @@ func (r *route) heldBack(u *Unlocks, i int, by fsm.Time) bool {
 	return pending == r.Open
 }
 
-// Order returns the stops in t's order. On a spread route, each team has an order of its own.
-//
-// A spread order is a row of a Williams design over the stations that the route had when t registered. A station that
-// was added later takes a position that depends on no other addition or removal, so an edit never changes the relative
-// order of two stations.
+// Order returns the stops in t's order. On a spread route, each team has an order of its own; see spread.go.
 func (r *route) Order(h *Ruleset, t *Team) []Stop {
 	if !r.Spread {
 		return r.Stops
 	}
 
-	row := t.designRow()
-	original := r.atRegistration(h, t).stations()
-
-	// The upper half of a key is 2i+1 for step i of the design, and 2i for the gap before it.
-	keys := make(map[uint16]uint64, len(r.Stops))
-	for step, i := range Williams(len(original), row) {
-		keys[original[i].Clue] = uint64(2*step+1) << 32
+	order := r.orderOf(h, t)
+	stops := make([]Stop, len(r.Stops))
+	for step := range stops {
+		stops[step] = r.Stops[order.stop(step)]
 	}
-	for _, s := range r.stations() {
-		if _, ok := keys[s.Clue]; !ok {
-			// Clue numbers differ between partitions, but ids do not.
-			hash := xxhash.Sum64(fmt.Appendf(nil, "%s %d", h.ClueID(uint32(s.Clue)), row))
-			keys[s.Clue] = hash%uint64(len(original)+1)*2<<32 | hash>>32
-		}
-	}
-
-	order := slices.Clone(r.Stops)
-	slices.SortFunc(order[:len(r.stations())], func(a, b Stop) int {
-		return cmp.Or(cmp.Compare(keys[a.Clue], keys[b.Clue]), cmp.Compare(a.Clue, b.Clue))
-	})
-	return order
+	return stops
 }
 
 // ClueOrder returns the positions of all clues in the rules, in t's order: the clues of a route fill that route's
@@ -155,67 +141,4 @@ var rulesOrder = func() (order [rules.MaxClues]int) {
 func (h *Ruleset) IsOnRoute(i int) bool {
 	gates := h.Gates.history[h.Numbers[i]]
 	return gates[len(gates)-1].route != nil
-}
-
-// atRegistration returns the first spread version of r that applied to t.
-func (r *route) atRegistration(h *Ruleset, t *Team) *route {
-	for _, past := range h.Gates.spreadRoutes[r.Round] {
-		if past.until >= max(t.Created, t.ResetAt) {
-			return past.route
-		}
-	}
-	return r
-}
-
-// designRow returns the row of the design that gives the team's spread orders.
-func (t *Team) designRow() uint32 {
-	if t.Position > 0 {
-		return t.Position - 1
-	}
-	return uint32(xxhash.Sum64String(string(t.ID)))
-}
-
-// Williams returns one row of a sequence of Williams designs. The row is an order of the n stations 0 to n-1, for one
-// team.
-//
-// Each block of n rows is a Latin square, so its teams are at different stations at every step. Row r visits r + u*(0,
-// 1, -1, 2, -2, ...) modulo n, where u is coprime to n. For even n, a block uses every leg (ordered pair of stations)
-// once. For odd n, the blocks of u and -u together use every leg twice. Successive blocks take successive values of u,
-// so that teams with the same first station continue to different stations. For example, with n = 4, row 0 is 0, 1, 3,
-// 2 and row 1 is 1, 2, 0, 3.
-//
-// E. J. Williams, "Experimental designs balanced for the estimation of residual effects
-// of treatments", Australian Journal of Scientific Research A 2 (1949).
-func Williams(n int, row uint32) []int {
-	if n == 0 {
-		return nil
-	}
-
-	units := []int{1, n - 1}
-	for u := 2; u < n-u; u++ {
-		if gcd(u, n) == 1 {
-			units = append(units, u, n-u)
-		}
-	}
-
-	first := int(row % uint32(n))
-	u := units[row/uint32(n)%uint32(len(units))]
-	order := make([]int, n)
-	for step := range order {
-		offset := (step + 1) / 2
-		if step%2 == 0 {
-			offset = n - offset
-		}
-		order[step] = (first + u*offset) % n
-	}
-	return order
-}
-
-func gcd(a, b int) int {
-	for b != 0 {
-		rest := a % b
-		a = b
-		b = rest
-	}
-	return a
 }

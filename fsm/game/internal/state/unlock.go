@@ -32,9 +32,13 @@ type Unlocks struct {
 	WithVoid bool
 
 	times    []fsm.Time // of the nodes in condGraph.stored
-	released map[*route]map[uint16]fsm.Time
+	released map[*route][]fsm.Time
 	scores   map[*Scoring][]ScoreAt
 	solves   []fsm.Time // sorted; includes skips
+
+	// The entry of released that was used last. The clues of a route are mostly evaluated one after another.
+	lastRoute    *route
+	lastReleased []fsm.Time
 }
 
 // At returns when the team unlocks clue i of the rules, or never.
@@ -149,18 +153,28 @@ func (u *Unlocks) opensFrom(g *gateRef, from fsm.Time) fsm.Time {
 		return at
 	}
 
-	if u.released == nil {
-		u.released = map[*route]map[uint16]fsm.Time{}
+	if u.lastRoute != g.route {
+		u.lastRoute, u.lastReleased = g.route, u.releaseTimes(g.route)
 	}
-	if u.released[g.route] == nil {
-		u.H.count(u.H.Gates.routeSteps(g.route))
-		u.released[g.route] = g.route.releaseTimes(u)
-	}
-	released, isReleased := u.released[g.route][g.Clue]
-	if !isReleased {
+	if g.stop >= len(u.lastReleased) { // only a corrupt snapshot has a gate that its route lacks
 		return fsm.Never
 	}
-	return max(at, released)
+	return max(at, u.lastReleased[g.stop])
+}
+
+// releaseTimes memoizes route.releaseTimes.
+func (u *Unlocks) releaseTimes(r *route) []fsm.Time {
+	if u.lastRoute != nil { // most evaluations meet one route, and need no map
+		if u.released == nil {
+			u.released = map[*route][]fsm.Time{}
+		}
+		u.released[u.lastRoute] = u.lastReleased
+		if times, known := u.released[r]; known {
+			return times
+		}
+	}
+	u.H.count(u.H.Gates.routeSteps(r))
+	return r.releaseTimes(u)
 }
 
 func (u *Unlocks) start(g *gateRef) fsm.Time {
@@ -333,7 +347,30 @@ func (u *Unlocks) solvedCount(k int) fsm.Time {
 	return u.solves[k-1]
 }
 
-func (u *Unlocks) doneAt(clue uint32) fsm.Time { return u.progress(clue).DoneAt(u.T) }
+func (u *Unlocks) doneAt(clue uint32) fsm.Time {
+	if at, known := u.plainDoneAt(clue); known {
+		return at
+	}
+	return u.progress(clue).DoneAt(u.T)
+}
+
+// plainDoneAt returns both doneAt and passedAt of a clue at which the team has at most sent answers, without expanding
+// its row. It returns false for any other clue, and if solves can be void.
+func (u *Unlocks) plainDoneAt(clue uint32) (at fsm.Time, known bool) {
+	i, played := u.T.Clues.Search(clue)
+	if !played || !u.T.Counts(clue) {
+		return fsm.Never, true
+	}
+
+	CountSteps(1)
+	switch row := &u.T.Clues.Rows[i]; {
+	case row.overflows || u.H.Durable.Postponed != 0:
+		return 0, false
+	case row.Solved:
+		return row.SolvedAt, true
+	}
+	return fsm.Never, true
+}
 
 // doneAt returns when t solved, skipped or spent a clue. It returns Never if t has not, or if the clue does not count
 // in t's division.

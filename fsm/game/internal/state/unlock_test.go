@@ -57,11 +57,7 @@ func relax(u *Unlocks) (times []fsm.Time, passes int) {
 			for _, g := range u.gates(clue) {
 				opens := max(holdsGiven(u, &g.Cond, g, times), u.start(g), u.T.Admitted(u.H), from)
 				if g.route != nil {
-					released, isReleased := g.route.releaseTimes(u)[clue]
-					if !isReleased {
-						released = fsm.Never
-					}
-					opens = max(opens, released)
+					opens = max(opens, g.route.releaseTimes(u)[g.stop])
 				}
 				if !g.Priced && opens <= g.revision.Until {
 					at = min(at, opens)
