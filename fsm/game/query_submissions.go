@@ -15,54 +15,68 @@ import (
 // so a query merges the teams' journals, and Apply needs to maintain no index. The cost is that each query takes one
 // step for each team.
 
-// maxFeedRecords bounds the submissions that one query examines.
-const maxFeedRecords = 2048
+// minFeedHeads is how many heads of its index.Feed a query may examine, besides one for each team. A search thus
+// spends no more on visiting the teams than on their submissions, however few of those it selects.
+const minFeedHeads = 2048
 
-func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, err error) {
+func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, _ error) {
 	h := r.hunt
-
-	// Build a heap of the teams, ordered by their newest submission.
-	var heads index.FeedHeads
-	if q.Filter.Team != "" {
+	var feed *index.Feed
+	heads := minFeedHeads
+	switch {
+	case q.Filter.Team != "":
 		_, t, err := r.lookup(q.Filter.Team, 0)
 		if err != nil {
 			return page, err
 		}
-		heads.Add(t, &q.Filter)
-	} else if h != nil {
-		h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool { heads.Add(t, &q.Filter); return true })
-	}
-	for i := len(heads)/2 - 1; i >= 0; i-- {
-		heads.Sink(i)
+		feed = index.NewFeed(1, &q.Filter, h.feedSelector(&q))
+		feed.Add(t)
+	case h == nil:
+		return page, nil
+	default:
+		feed = index.NewFeed(h.Teams.Len(), &q.Filter, h.feedSelector(&q))
+		h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool { feed.Add(t); return true })
+		heads += h.Teams.Len()
 	}
 
-	var d guessDecoder
-	var last view.FeedPosition
-	text := strings.ToLower(q.Answer)
+	var last index.FeedHead
 	for examined, size := 0, 0; ; examined++ {
-		head, ok := heads.Next(&q.Filter)
+		head, ok := feed.Next()
 		if !ok {
 			return page, nil
 		}
-		full := len(page.Rows) >= q.Limit || size > maxPageText || examined == maxFeedRecords
+		full := len(page.Rows) >= q.Limit || size > maxPageText || examined == heads
 		if examined > 0 && full {
-			page.Next = &last
+			page.Next = new(last.Position())
 			return page, nil
 		}
 
-		last = head.FeedPosition
-		e, _ := d.decode(head.T, head.Seq)
-		selected := (q.Filter.Clue == "" || q.Filter.Clue == h.ClueID(e.clue)) &&
-			(q.Filter.Verdict == nil || *q.Filter.Verdict == e.verdict) &&
-			(text == "" || strings.Contains(strings.ToLower(e.answer), text))
-		if selected {
+		if last = head; head.Selected {
 			stored := head.T.Journal.At(int(head.Seq - 1))
-			s := h.submission(string(stored.Key), mustDecode(stored))
-			row := view.FeedRow{Position: last, TeamName: head.T.Name, Submission: s}
-			row.Accepted, row.Revoked = h.verdictChange(head.T, e, head.Seq)
+			rec := mustDecode(stored)
+			s := h.submission(string(stored.Key), rec)
+			row := view.FeedRow{Position: head.Position(), TeamName: head.T.Name, Submission: s}
+			row.Accepted, row.Revoked = h.verdictChange(head.T, find[*submitted](rec), head.Seq)
 			page.Rows = append(page.Rows, row)
 			size += len(s.Answer) + len(s.Player) + len(s.Reply)
 		}
+	}
+}
+
+// feedSelector returns a function that reports whether a submission has the clue, the verdict and the answer that q
+// asks for. It returns nil if q asks for none of these.
+func (h *hunt) feedSelector(q *view.ListFeed) func(t *state.Team, seq uint32) bool {
+	if q.Filter.Clue == "" && q.Filter.Verdict == nil && q.Answer == "" {
+		return nil
+	}
+
+	var d guessDecoder
+	text := strings.ToLower(q.Answer)
+	return func(t *state.Team, seq uint32) bool {
+		e, _ := d.decode(t, seq)
+		return (q.Filter.Clue == "" || q.Filter.Clue == h.ClueID(e.clue)) &&
+			(q.Filter.Verdict == nil || *q.Filter.Verdict == e.verdict) &&
+			(text == "" || strings.Contains(strings.ToLower(e.answer), text))
 	}
 }
 

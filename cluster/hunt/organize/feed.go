@@ -23,8 +23,9 @@ type FeedFilter struct {
 func (s source) Feed(
 	ctx context.Context, f FeedFilter, limit int, c engine.Consistency,
 ) (page view.FeedPage, oldest engine.Staleness, err error) {
+	wanted := s.feedShare(&f, limit)
 	for range maxFeedRounds {
-		pages, age, err := s.readFeed(ctx, &f, limit-len(page.Rows), c)
+		pages, age, err := s.readFeed(ctx, &f, wanted, c)
 		if err != nil {
 			return view.FeedPage{}, 0, err
 		}
@@ -34,11 +35,24 @@ func (s source) Feed(
 		page.Next = merged.Next
 		oldest = max(oldest, age)
 		f.Before = page.Next
+		wanted = limit - len(page.Rows)
 		if page.Next == nil || len(page.Rows) == limit || textSize(page.Rows) > maxFeedText {
 			break
 		}
 	}
 	return page, oldest, nil
+}
+
+// feedShare returns how many rows to ask of each partition at first. Teams are spread by their hashes, so little more than
+// a partition's share of the page is mostly enough. Asking each partition for a whole page would multiply the work by
+// the number of partitions.
+func (s source) feedShare(f *FeedFilter, limit int) int {
+	state := s.Engine.Metadata().State()
+	if f.Team != "" || state.Layout(s.Hunt).Small {
+		return limit
+	}
+	share := limit / max(len(state.Partitions()), 1)
+	return min(limit, share+share/4+24)
 }
 
 // maxFeedText is the bytes of players' text at which a page of the feed is not extended.

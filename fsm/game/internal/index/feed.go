@@ -1,70 +1,130 @@
 package index
 
 import (
+	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 )
 
-// feedHead is the newest submission of a team that a query has yet to examine. A head begins with Seq set to WholeTeam,
-// and At is then only an upper bound. The team's journal is thus read only if the team reaches the top of the heap.
-type feedHead struct {
-	view.FeedPosition
-	T *state.Team
+// feedStride is how many of a team's submissions are examined in one go, in search of a selected submission. Most of a
+// search is thus spent reading journals in order, and not in the heap.
+const feedStride = 8
+
+// FeedHead is a submission of a team, with no selected submission between it and the team's previous head.
+type FeedHead struct {
+	at       fsm.Time
+	T        *state.Team
+	Seq      uint32 // view.WholeTeam if the journal has not been read yet, and at is only an upper bound
+	Selected bool
 }
 
-// FeedHeads merges the submissions of many teams, newest first. It is a binary heap with one head for each team.
-type FeedHeads []feedHead
+// Position returns the position of the submission in the feed.
+func (h *FeedHead) Position() view.FeedPosition {
+	return view.FeedPosition{At: h.at, Team: h.T.ID, Seq: h.Seq}
+}
 
-// Add appends a head for t, unless t cannot have a submission that f selects. It does not keep the heap's order, which
-// the caller must establish with Sink once all teams are added.
-func (hs *FeedHeads) Add(t *state.Team, f *view.FeedFilter) {
-	if t.Submissions() > 0 && t.LastEvent >= f.Since && (f.Verdict == nil || t.Verdicts[*f.Verdict] > 0) {
-		*hs = append(*hs, feedHead{view.FeedPosition{At: t.LastEvent, Team: t.ID, Seq: view.WholeTeam}, t})
+func (h *FeedHead) isNewer(other *FeedHead) bool {
+	return h.at > other.at || (h.at == other.at && h.T.ID > other.T.ID)
+}
+
+// Feed merges the submissions of many teams, newest first.
+type Feed struct {
+	filter  *view.FeedFilter
+	selects func(t *state.Team, seq uint32) bool
+
+	heads   []FeedHead // one for each team
+	ordered bool       // heads is a binary heap
+}
+
+// NewFeed returns an empty feed with room for some teams. It applies the filter's Since and Before, and asks selects
+// about each submission between them. A nil selects stands for all.
+func NewFeed(teams int, filter *view.FeedFilter, selects func(t *state.Team, seq uint32) bool) *Feed {
+	return &Feed{filter: filter, selects: selects, heads: make([]FeedHead, 0, teams)}
+}
+
+// Add adds the submissions of t. It must precede Next.
+func (f *Feed) Add(t *state.Team) {
+	state.CountSteps(1)
+	if verdict := f.filter.Verdict; t.LastEvent < f.filter.Since || (verdict != nil && t.Verdicts[*verdict] == 0) {
+		return
 	}
+
+	// If the whole journal precedes Before, as on the first page, it is read only once the team reaches the top of the
+	// heap. Any other team would get there at once.
+	head := FeedHead{at: t.LastEvent, T: t, Seq: view.WholeTeam}
+	if before := f.filter.Before; before != nil && t.LastEvent >= before.At {
+		if !f.moveTo(&head, t.LastSubmission(t.RecordsBefore(before))) {
+			return
+		}
+	}
+	f.heads = append(f.heads, head)
 }
 
-// Next removes and returns the newest submission, or returns false if no submission is left. It applies only the
-// filter's Since and Before, so the caller must check the clue and the verdict.
-func (hs *FeedHeads) Next(f *view.FeedFilter) (feedHead, bool) {
-	for len(*hs) > 0 {
-		head := (*hs)[0]
-		t := head.T
-		below := head.Seq - 1
-		if head.Seq == view.WholeTeam {
-			below = t.RecordsBefore(f.Before)
+// Next returns the newest head that is left, or false. The heads include every selected submission. Each other head
+// stands for up to feedStride submissions that are not selected.
+func (f *Feed) Next() (FeedHead, bool) {
+	if !f.ordered {
+		for i := len(f.heads)/2 - 1; i >= 0; i-- {
+			f.sink(i)
 		}
+		f.ordered = true
+	}
 
-		// Replace the head with the team's next older submission, or drop the team if it has none.
-		if seq := t.LastSubmission(below); seq != 0 && t.RecordTime(seq) >= f.Since {
-			(*hs)[0].At = t.RecordTime(seq)
-			(*hs)[0].Seq = seq
-		} else {
-			(*hs)[0] = (*hs)[len(*hs)-1]
-			*hs = (*hs)[:len(*hs)-1]
+	for len(f.heads) > 0 {
+		head := f.heads[0]
+		if !f.advance(&f.heads[0]) {
+			f.heads[0] = f.heads[len(f.heads)-1]
+			f.heads = f.heads[:len(f.heads)-1]
 		}
-		hs.Sink(0)
+		f.sink(0)
 
-		// A WholeTeam head was only a bound, so the search goes on.
 		if head.Seq != view.WholeTeam {
 			return head, true
 		}
 	}
-	return feedHead{}, false
+	return FeedHead{}, false
 }
 
-// Sink moves head i down until no child is newer.
-func (hs FeedHeads) Sink(i int) {
+// advance moves a head to the team's next selected submission, or as far as feedStride allows. It returns false if the
+// team has no selected submission left.
+func (f *Feed) advance(head *FeedHead) bool {
+	for range feedStride {
+		below := min(head.Seq-1, uint32(head.T.Journal.Len()))
+		if !f.moveTo(head, head.T.LastSubmission(below)) {
+			return false
+		}
+		if head.Selected {
+			break
+		}
+	}
+	return true
+}
+
+// moveTo moves a head to the submission at a journal position. It returns false if seq is 0, or precedes Since.
+func (f *Feed) moveTo(head *FeedHead, seq uint32) bool {
+	if seq == 0 {
+		return false
+	}
+	head.at, head.Seq = head.T.RecordTime(seq), seq
+	head.Selected = f.selects == nil || f.selects(head.T, seq)
+	return head.at >= f.filter.Since
+}
+
+// sink moves head i down until no child is newer. Package container/heap would make an indirect call for each
+// comparison.
+func (f *Feed) sink(i int) {
+	heads := f.heads
 	for {
 		newest := i
-		for child := 2*i + 1; child <= 2*i+2 && child < len(hs); child++ {
-			if hs[child].Compare(hs[newest].FeedPosition) > 0 {
+		for child := 2*i + 1; child <= 2*i+2 && child < len(heads); child++ {
+			if heads[child].isNewer(&heads[newest]) {
 				newest = child
 			}
 		}
 		if newest == i {
 			return
 		}
-		hs[i], hs[newest] = hs[newest], hs[i]
+		heads[i], heads[newest] = heads[newest], heads[i]
 		i = newest
 	}
 }
