@@ -106,6 +106,7 @@ func (r Reader) CompareResults(q CompareResults) (out Comparison, err error) {
 		out.DropsUnlocks = after.Durable.DropsRevisionsOf(&h.Durable)
 	}
 	before.UnlockSteps, after.UnlockSteps = &steps, &steps
+	kept := keptClues(before, after)
 
 	h.Teams.Ascend(q.From, func(id fsm.TeamID, actual *state.Team) bool {
 		full := steps >= comparisonSteps || before.Teams.Len() == view.MaxPage
@@ -128,8 +129,8 @@ func (r Reader) CompareResults(q CompareResults) (out Comparison, err error) {
 		}
 
 		if q.Losses && !q.Solves && changed != actual && actual.Kind != view.Test {
-			out.Losses.Add(lossesOf(before.sideOf(actual, now), after.sideOf(changed, now), q.Solutions))
-			steps += 2 * (len(before.Numbers) + guessSteps*len(actual.Items))
+			out.Losses.Add(lossesOf(before.sideOf(actual, now), after.sideOf(changed, now), kept, q.Solutions))
+			steps += len(kept)/marksPerStep + 2*guessSteps*len(actual.Items)
 		}
 		if q.Grades && !q.Solves {
 			steps += before.outcomeSteps(actual) + after.outcomeSteps(changed)
@@ -227,7 +228,7 @@ func (h *hunt) resultOf(t *state.Team, v *index.Valuer, graded bool, now fsm.Tim
 	}
 
 	if graded {
-		result.Graded, result.Percent = true, h.teamOutcomes(t, v, now).Percent
+		result.Graded, result.Percent = true, h.teamTotals(t, v, now, func(int, view.ClueOutcome) {}).Percent
 	}
 
 	// A hidden or disqualified team can return without a confirmation, so its score and times are results too.

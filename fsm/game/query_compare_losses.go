@@ -44,8 +44,8 @@ func (h *hunt) sideOf(t *state.Team, now fsm.Time) *teamSide {
 
 // lossesOf returns the Losses of one team. solutions is when teams see the solutions: on_close, on_finish or on_solve,
 // or empty if no clue has a solution.
-func lossesOf(before, after *teamSide, solutions string) (l Losses) {
-	if losesClue(before, after) {
+func lossesOf(before, after *teamSide, kept []keptClue, solutions string) (l Losses) {
+	if losesClue(before, after, kept) {
 		l.Clues = 1
 	}
 	if after.LacksDivision(after.team) && !before.LacksDivision(before.team) {
@@ -78,7 +78,7 @@ const closingWindow = 60 * time.Second
 // losesClue reports whether there is a clue that a team can answer before a change, but not afterwards. A clue that the
 // change deletes or closes is no loss, because that is what the organizer has asked for. The same holds for all clues
 // if the change ends the hunt now.
-func losesClue(before, after *teamSide) bool {
+func losesClue(before, after *teamSide, kept []keptClue) bool {
 	now := before.now
 	endsNow := after.Rules.Ended(now) && !after.Rules.Ended(now-state.Micros(closingWindow))
 	// As with ShiftStart, a team that has yet to play only gets its clues later.
@@ -88,16 +88,47 @@ func losesClue(before, after *teamSide) bool {
 	}
 
 	playsOn := after.Playing(after.team, now)
-	for i := range before.Rules.Clues {
-		j, kept := after.Index[before.Rules.Clues[i].ID]
-		if !kept || after.hasClosed(j) || after.progress(j).Solved { // an earlier start can make a void solve count
+	touched := after.NewClueSet()
+	touched.AddTouched(before.team)
+	touched.AddTouched(after.team)
+
+	checked := -1 // the last kind of which an untouched clue was checked
+	for _, c := range kept {
+		if !touched.Has(c.number) {
+			if c.kind == checked {
+				continue
+			}
+			checked = c.kind
+		}
+
+		state.CountSteps(1)
+		if !before.isOpen(c.before) || (playsOn && after.isOpen(c.after)) {
 			continue
 		}
-		if before.isOpen(i) && !(playsOn && after.isOpen(j)) {
+		if !after.hasClosed(c.after) && !after.progress(c.after).Solved { // an earlier start can make a void solve count
 			return true
 		}
 	}
 	return false
+}
+
+// keptClue is a clue that a hunt has both before and after a change.
+type keptClue struct {
+	number        uint32
+	before, after int // its positions in the rules
+	kind          int // equal only for clues that are of one state.Ruleset.ClueKind on each side
+}
+
+// keptClues returns the clues that a change does not delete, in their old order.
+func keptClues(before, after *hunt) []keptClue {
+	kept := make([]keptClue, 0, len(before.Numbers))
+	for i, n := range before.Numbers {
+		if j, exists := after.Index[before.ClueID(n)]; exists {
+			kind := before.ClueKind(i)*rules.MaxClues + after.ClueKind(j)
+			kept = append(kept, keptClue{number: n, before: i, after: j, kind: kind})
+		}
+	}
+	return kept
 }
 
 func (s *teamSide) progress(i int) state.Progress { return s.EffectiveProgress(s.team, s.Numbers[i]) }
@@ -112,7 +143,7 @@ func (s *teamSide) hasBonuses(clue uint32) bool {
 
 // isOpen reports whether clue i of the rules takes the team's answers, provided that the team is playing.
 func (s *teamSide) isOpen(i int) bool {
-	return !s.isDone(i) && !s.hasClosed(i) && s.unlocks.At(i) <= s.now
+	return s.unlocks.At(i) <= s.now && !s.hasClosed(i) && !s.isDone(i)
 }
 
 // isDone reports whether the team's own play has ended its work on clue i of the rules.
@@ -136,6 +167,7 @@ func reopensSolutions(before, after *teamSide, solutions string) bool {
 	// Before the closing, a team reads the solutions of the clues that it is done with. It can get such a clue back,
 	// for example through more attempts or another finish.
 	var regained []state.Progress
+	*before.UnlockSteps += 2 * len(before.Numbers) // the page's work
 	for i := range before.Rules.Clues {
 		j, kept := after.Index[before.Rules.Clues[i].ID]
 		if (closed || (kept && before.isDone(i) && !after.isDone(j))) && before.unlocks.At(i) <= before.now {

@@ -8,16 +8,19 @@ import (
 )
 
 func (r Reader) ScanOutcomes(q view.ScanOutcomes) (scan view.OutcomeScan, _ error) {
-	h := r.hunt
-	if h == nil {
+	if r.hunt == nil {
 		return scan, nil
 	}
+	steps := 0
+	h := r.hunt.countingUnlocks(&steps)
 	for i := range h.Rules.Clues {
 		scan.Clues = append(scan.Clues, view.ClueOutcomeCounts{Clue: h.Rules.Clues[i].ID})
 	}
+	count := func(i int, outcome view.ClueOutcome) { scan.Clues[i].Teams[outcome]++ }
 
+	// Each page sends the counts of all clues, which must remain a small part of its cost.
+	limit := maxScanSteps + entrySteps*len(scan.Clues)
 	valuer := r.valuer()
-	steps := 0
 	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
 		if id == q.After {
 			return true
@@ -28,16 +31,12 @@ func (r Reader) ScanOutcomes(q view.ScanOutcomes) (scan view.OutcomeScan, _ erro
 
 		steps += teamSteps
 		if whyUncounted(t) == "" {
-			steps += h.outcomeSteps(t)
-			row := h.teamOutcomes(t, valuer, r.now())
+			steps += h.outcomeSteps(t) - 2*h.unlockSteps(t) + len(scan.Clues)/marksPerStep // unlocks count themselves
 			scan.Counted++
-			scan.PercentSum += row.Percent
-			for _, cell := range row.Cells {
-				scan.Clues[h.Index[cell.Clue]].Teams[cell.Outcome]++
-			}
+			scan.PercentSum += h.teamTotals(t, valuer, r.now(), count).Percent
 		}
 
-		if steps >= maxScanSteps {
+		if steps >= limit {
 			scan.Next = id
 		}
 		return scan.Next == ""
@@ -119,42 +118,58 @@ func whyUncounted(t *state.Team) string {
 // teamOutcomes returns t's row in the hunt's report: its outcome at each clue, its score and its percentage. Erasing
 // the team's personal data does not change those results.
 func (h *hunt) teamOutcomes(t *state.Team, valuer *index.Valuer, now fsm.Time) view.TeamOutcomes {
-	valued := t
-	if valuer != nil {
-		valued = valuer.TeamBefore(t, fsm.Never)
+	points := h.PointsByClue(valuedTeam(t, valuer))
+	cells := make([]view.OutcomeCell, 0, len(h.Numbers))
+	row := h.teamTotals(t, valuer, now, func(i int, outcome view.ClueOutcome) {
+		n := h.Numbers[i]
+		cells = append(cells, view.OutcomeCell{Clue: h.ClueID(n), Outcome: outcome, Points: points[n]})
+	})
+
+	if len(cells) > 0 {
+		row.Cells = cells
 	}
+	for i := range h.Rules.Deleted {
+		row.DeletedPoints += points[h.Number[h.Rules.Deleted[i].ID]]
+	}
+	return row
+}
+
+// valuedTeam returns t with the dynamic values and bonuses of valuer, which may be nil.
+func valuedTeam(t *state.Team, valuer *index.Valuer) *state.Team {
+	if valuer == nil {
+		return t
+	}
+	return valuer.TeamBefore(t, fsm.Never)
+}
+
+// teamTotals is teamOutcomes without Cells and DeletedPoints. It passes the outcome at each clue that t has to each,
+// with the clue's position in the rules.
+func (h *hunt) teamTotals(
+	t *state.Team, valuer *index.Valuer, now fsm.Time, each func(int, view.ClueOutcome),
+) view.TeamOutcomes {
 	row := view.TeamOutcomes{
 		Team:      t.ID,
 		Name:      t.Name,
 		Division:  t.Division,
 		Uncounted: whyUncounted(t),
-		Score:     h.Score(valued),
+		Score:     h.Score(valuedTeam(t, valuer)),
 	}
 
-	points := h.PointsByClue(valued)
 	outcomes := h.ClueOutcomes(t)
 	addNearMisses(outcomes, t)
 
-	var solves, clues int64
-	addToTotal := func(n uint32) {
-		// No team has the empty id, so this is the clue's value without a bonus.
-		row.Possible += valuer.Award("", &state.Progress{Clue: n, Ranked: true, Award: h.Scored(n).Points})
-		clues++
-		if t.Progress(n).Ranked {
-			solves++
-		}
-	}
+	var clues int64
 	for i, n := range h.Numbers {
 		if outcome := outcomes.Of(i, now); outcome != view.OutcomeUnassigned {
-			row.Cells = append(row.Cells, view.OutcomeCell{Clue: h.ClueID(n), Outcome: outcome, Points: points[n]})
-			addToTotal(n)
+			each(i, outcome)
+			row.Possible += valuer.Value(n, h.Rules.Clues[i].Points)
+			clues++
 		}
 	}
 	for i := range h.Rules.Deleted {
-		n := h.Number[h.Rules.Deleted[i].ID]
-		row.DeletedPoints += points[n]
-		if h.KeepsShare(t, n) {
-			addToTotal(n)
+		if n := h.Number[h.Rules.Deleted[i].ID]; h.KeepsShare(t, n) {
+			row.Possible += valuer.Value(n, h.Scored(n).Points)
+			clues++
 			p := t.Progress(n)
 			row.DeletedPending = row.DeletedPending || (p.Pending != 0 && !p.Solved)
 		}
@@ -162,10 +177,20 @@ func (h *hunt) teamOutcomes(t *state.Team, valuer *index.Valuer, now fsm.Time) v
 
 	earned, possible := max(row.Score, 0), row.Possible
 	if possible == 0 {
-		earned, possible = solves, max(clues, 1)
+		earned, possible = h.gradedSolves(t), max(clues, 1)
 	}
 	row.Percent = (100*earned + possible/2) / possible
 	return row
+}
+
+// gradedSolves counts t's ranked solves of the clues and the deleted clues.
+func (h *hunt) gradedSolves(t *state.Team) (solves int64) {
+	for _, row := range t.Clues.Rows {
+		if n := uint32(row.Clue); row.Ranked && h.Scored(n).ID == h.ClueID(n) {
+			solves++
+		}
+	}
+	return solves
 }
 
 // addNearMisses adds to outcomes the near misses that got a nudge. They spend no attempt, so only the journal has them.

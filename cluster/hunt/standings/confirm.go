@@ -160,9 +160,12 @@ func findPlay(
 	return all, err
 }
 
-// afterFailedRead asks for a confirmation if the leader of a partition has not responded. Another replica cannot show
-// that the hunt has no play, because it may lack any number of guesses.
+// afterFailedRead asks for a confirmation if the leader of a partition has not responded, or the comparison has run
+// out of time. Another replica cannot show that the hunt has no play, because it may lack any number of guesses.
 func afterFailedRead(cause error) error {
+	if _, unfinished := errors.AsType[unfinishedError](cause); unfinished {
+		return errTooLargeToCompare
+	}
 	if call.Unconfirmed(cause) {
 		return errNotCompared
 	}

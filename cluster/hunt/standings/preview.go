@@ -5,6 +5,8 @@ import (
 	"context"
 	"reflect"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
@@ -120,10 +122,19 @@ func preview(ctx context.Context, e engine.Engine, h *compiled.Hunt, change Chan
 	}, nil
 }
 
+// stalledAfter is how long a comparison may get no page, and still count as advancing.
+const stalledAfter = time.Second
+
+// unfinishedError wraps the error of a comparison that was still advancing when its time ran out.
+type unfinishedError struct{ error }
+
+func (e unfinishedError) Unwrap() error { return e.error }
+
 // compareAll joins all pages of q from all partitions.
 func compareAll(
 	ctx context.Context, e engine.Engine, scope view.Scope, q game.CompareResults,
 ) (all game.Comparison, _ error) {
+	var advanced atomic.Pointer[time.Time] // when a partition last returned a page that has a successor
 	scanPartition := func(read engine.ReadFunc) (pages []game.Comparison, _ error) {
 		for from := fsm.TeamID(""); ; {
 			page, err := comparePage(ctx, read, scope, pageQuery(q, from))
@@ -131,10 +142,18 @@ func compareAll(
 			if from = page.Next; err != nil || from == "" {
 				return pages, err
 			}
+			advanced.Store(new(time.Now()))
 		}
 	}
 
 	pages, _, err := engine.Gather(ctx, e, scope.Hunt, engine.Strong, scanPartition)
+	deadline, limited := ctx.Deadline()
+	if last := advanced.Load(); limited && last != nil && call.Unconfirmed(err) {
+		// If pages were arriving until the time ran out, no partition is at fault, and a retry would fare no better.
+		if deadline.Sub(*last) < stalledAfter && time.Until(deadline) < stalledAfter {
+			return all, unfinishedError{err}
+		}
+	}
 	for _, page := range slices.Concat(pages...) {
 		all.Teams = append(all.Teams, page.Teams...)
 		all.Changes = append(all.Changes, page.Changes...)

@@ -92,6 +92,14 @@ func (v *Valuer) Award(id fsm.TeamID, p *state.Progress) int64 {
 	return p.Award + v.extra(p.Clue, v.bonuses[id])
 }
 
+// Value returns what a clue with these base points is worth under the valuation, without a bonus. v may be nil.
+func (v *Valuer) Value(clue uint32, points int64) int64 {
+	if v == nil {
+		return points
+	}
+	return points + v.changes[clue]
+}
+
 // extra returns what the valuation adds to the award of a ranked solve, for a team with the given bonuses. For
 // example, it is -30 if a clue of 100 points has fallen to 60 and the team has a bonus of 10.
 func (v *Valuer) extra(clue uint32, bonuses map[uint32]int64) int64 {

@@ -278,6 +278,8 @@ type gateIndex struct {
 	dependents [][]uint16
 	watchers   []uint16
 
+	kinds []uint16 // by position in the rules; see Ruleset.ClueKind
+
 	Priced    []uint16 // the clues that can be bought, likewise
 	UsesScore bool     // a past or current gate has a MinScore condition
 }
@@ -331,6 +333,7 @@ func (h *Ruleset) IndexGates(past []revision, current *revision) gateIndex {
 		x.add(&past[i], pauses[i])
 	}
 	x.add(current, pauses[len(past)])
+	x.kinds = x.findKinds(h.Rules.Clues)
 
 	// Index which clues a solve can unlock, so that a solve need not evaluate every clue.
 	for i := range current.Gates {

@@ -42,6 +42,12 @@ type ClueOutcomes struct {
 	firstMiss map[uint32]uint32 // the journal position of the first wrong answer, near miss or rejected photo
 	corrected map[uint32]bool   // a solve was revoked, or the clue was rejudged
 	withheld  map[uint32]view.Fraction
+
+	touched ClueSet // the other clues have one outcome for each Ruleset.ClueKind
+	last    struct {
+		kind    int // of the last untouched clue, or -1
+		outcome view.ClueOutcome
+	}
 }
 
 // ClueOutcomes returns the ClueOutcomes of t, which are valid until t or the rules change.
@@ -51,7 +57,10 @@ func (h *Ruleset) ClueOutcomes(t *Team) *ClueOutcomes {
 		firstMiss: map[uint32]uint32{},
 		corrected: map[uint32]bool{},
 		withheld:  t.Withheld(),
+		touched:   h.NewClueSet(),
 	}
+	o.touched.AddTouched(t)
+	o.last.kind = -1
 
 	// Progress.Attempts will not do, because it still counts the answers that a rejudge has accepted.
 	for _, w := range t.Wrong {
@@ -68,6 +77,7 @@ func (h *Ruleset) ClueOutcomes(t *Team) *ClueOutcomes {
 	for _, c := range t.Corrections() {
 		if c.CountedAt != 0 { // otherwise staff have undone their own grant, and the team may never have answered
 			o.corrected[uint32(c.Clue)] = true
+			o.touched.Add(uint32(c.Clue))
 		}
 	}
 	return o
@@ -78,10 +88,24 @@ func (h *Ruleset) ClueOutcomes(t *Team) *ClueOutcomes {
 // Of.
 func (o *ClueOutcomes) AddMiss(clue, seq uint32) {
 	o.firstMiss[clue] = min(cmp.Or(o.firstMiss[clue], seq), seq)
+	o.touched.Add(clue)
 }
 
-// Of returns the outcome of clue i of the rules. A solve that does not count, as after the hunt's end, is ignored.
+// Of returns the outcome of clue i of the rules. A solve that does not count, as after the hunt's end, is ignored. All
+// calls must have the same now.
 func (o *ClueOutcomes) Of(i int, now fsm.Time) view.ClueOutcome {
+	h := o.unlocks.H
+	if o.touched.Has(h.Numbers[i]) {
+		return o.evaluate(i, now)
+	}
+	if kind := h.ClueKind(i); kind != o.last.kind {
+		o.last.kind, o.last.outcome = kind, o.evaluate(i, now)
+	}
+	return o.last.outcome
+}
+
+func (o *ClueOutcomes) evaluate(i int, now fsm.Time) view.ClueOutcome {
+	CountSteps(1)
 	h, t := o.unlocks.H, o.unlocks.T
 	rule := &h.Rules.Clues[i]
 	p := t.Progress(h.Numbers[i])
