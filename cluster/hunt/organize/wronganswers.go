@@ -3,7 +3,6 @@ package organize
 import (
 	"cmp"
 	"context"
-	"hash/maphash"
 	"maps"
 	"slices"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/fsm"
-	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 )
 
@@ -66,7 +64,8 @@ func (s source) CountAnswers(ctx context.Context, clue fsm.ClueID) (*WrongAnswer
 func (s source) countAnswers(ctx context.Context, scan view.ScanGuesses) (*WrongAnswers, error) {
 	c := wrongCounter{groups: map[groupKey]*wrongGroup{}, limit: maxGroupBytes}
 	spellings := wrongCounter{groups: map[groupKey]*wrongGroup{}, limit: maxGroupBytes}
-	seed := maphash.MakeSeed()
+	judge := newAnswerJudge(s.Matcher, scan.Accepted)
+	hasCounted := map[fsm.ClueID]bool{} // an earlier guess of the current team counts for the clue
 	mu := admission.NewMutex()
 
 	// After a split, scanBatch calls a function again only if a query of that function has failed. This one makes no
@@ -80,17 +79,17 @@ func (s source) countAnswers(ctx context.Context, scan view.ScanGuesses) (*Wrong
 			c.team++
 			c.uncounted = t.Uncounted
 			spellings.team, spellings.uncounted = c.team, c.uncounted
-			hasCounted := map[fsm.ClueID]bool{} // an earlier guess counts for the clue
+			clear(hasCounted)
 
 			for _, g := range t.Guesses {
-				if err := admission.Yield(ctx); err != nil { // a regular expression can take long
+				r, err := judge.judge(ctx, t.Team, g.Clue, g.Answer)
+				if err != nil {
 					return none, err
 				}
 				accepted := g.AcceptedFor != nil
-				r, wrong := s.Matcher.WrongAnswer(g.Clue, t.Team, g.Answer)
-				if wrong && !accepted {
-					group := c.add(groupKey{g.Clue, r.Digest}, g.Answer, 0)
-					group.NearMiss = group.NearMiss || r.NearMiss
+				if r.wrong && !accepted {
+					group := c.add(groupKey{g.Clue, r.digest}, g.Answer, 0)
+					group.NearMiss = group.NearMiss || r.nearMiss
 				}
 				if !scan.Accepted {
 					continue
@@ -98,18 +97,19 @@ func (s source) countAnswers(ctx context.Context, scan view.ScanGuesses) (*Wrong
 
 				// The journal says whether an answer counts, because the key may have changed without a rejudge. But a
 				// right answer is not at fault if a rejudge has moved the solve to an earlier guess.
-				if written := s.Matcher.Compare(g.Clue, g.Answer, r); written.Form != "" {
-					digest := maphash.Comparable(seed, [2]string{written.Form, written.CasedForm})
-					group := spellings.add(groupKey{g.Clue, digest}, g.Answer, written.OddLetters)
-					group.IsKey, group.Marked, group.NearMiss = written.IsKey, r.Marked, r.NearMiss
-					group.MatchCase = written.CasedForm != ""
-					counts := accepted || (r.Match == game.Correct && hasCounted[g.Clue])
+				if r.hasKey {
+					group := spellings.add(groupKey{g.Clue, r.spelling}, g.Answer, r.oddLetters)
+					group.IsKey, group.Marked, group.NearMiss = r.isKey, r.marked, r.nearMiss
+					group.MatchCase = r.matchCase
+					counts := accepted || (r.correct && hasCounted[g.Clue])
 					if counts && !t.Uncounted && group.lastCredited != c.team {
 						group.Credited++
 						group.lastCredited = c.team
 					}
 				}
-				hasCounted[g.Clue] = hasCounted[g.Clue] || accepted
+				if accepted {
+					hasCounted[g.Clue] = true
+				}
 			}
 		}
 		return none, nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 )
@@ -12,8 +13,6 @@ import (
 var (
 	// keyboardVariants are the characters that depend on the keyboard, and not on what the writer knows.
 	keyboardVariants = newReplacer("’ '  ‘ '  ʼ '  ´ '  ` '  ′ '  œ oe")
-	// finalStop follows a word, so that it is no part of Morse or of an ellipsis.
-	finalStop = regexp.MustCompile(`([\pL\pM\pN]) ?[.。]$`)
 	// spelledWord ends after an apostrophe, so that an elided article (l'arbre) is a word.
 	spelledWord = regexp.MustCompile(`'?[\pL\pM\pN]+'?`)
 )
@@ -31,8 +30,20 @@ func casedSpelling(text string) string { return spellingIn(text, func(s string) 
 
 func spellingIn(text string, changeCase func(string) string) string {
 	text = strings.Join(strings.FieldsFunc(trim(text), isSpace), " ")
-	text = changeCase(norm.NFC.String(text))
-	return finalStop.ReplaceAllString(keyboardVariants.Replace(text), "$1")
+	return withoutFinalStop(keyboardVariants.Replace(changeCase(norm.NFC.String(text))))
+}
+
+// withoutFinalStop removes a period that follows the last word, and so is no part of Morse or of an ellipsis.
+func withoutFinalStop(text string) string {
+	stop, size := utf8.DecodeLastRuneInString(text)
+	if stop != '.' && stop != '。' {
+		return text
+	}
+	rest := strings.TrimSuffix(text[:len(text)-size], " ")
+	if last, _ := utf8.DecodeLastRuneInString(rest); isLetter(last) || unicode.IsNumber(last) {
+		return rest
+	}
+	return text
 }
 
 // misspells reports whether a guess that matches the entry at an index has a mistake that StrictSpelling counts.
