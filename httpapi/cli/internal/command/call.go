@@ -3,9 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -53,6 +51,22 @@ func NewCall[Params, In, Out any](a *App, e rest.Endpoint[Params, In, Out], cmd 
 // Print completes a command that prints the response: as text renders it, or as JSON.
 func (c *Call[Params, In, Out]) Print(text func(*term.Page, *Out)) *cobra.Command {
 	return c.Cmd.print(func(p *term.Page, out any) { text(p, out.(*Out)) })
+}
+
+// Stream completes a command that prints a list of any length in bounded memory, as JSON or as one table. table returns
+// the rows of a part of the list. footer may be nil, and gets the last part and whether the limit has cut the list
+// short.
+func (c *Call[Params, In, Out]) Stream(
+	table func(*Out) *term.Table, footer func(p *term.Page, last *Out, more bool),
+) *cobra.Command {
+	return c.Cmd.run(func(ctx context.Context) error {
+		out := new(Out)
+		return c.Cmd.stream(ctx, c.Params, out, func() *term.Table { return table(out) }, func(p *term.Page, more bool) {
+			if footer != nil {
+				footer(p, out, more)
+			}
+		})
+	})
 }
 
 // Handle completes a command that does its own output.
@@ -202,7 +216,7 @@ func (c *Builder) prepare(ctx context.Context, args []string) error {
 // send makes the request of c, or the requests for all pages of a list. out points to the endpoint's Out.
 func send(ctx context.Context, c *Builder, params, body, out any) error {
 	if isList(c.op) {
-		return readList(ctx, c.Client, c.op, params, c.Limit, out)
+		return readList(ctx, c.Client, c.op, params, c.Limit, out, nil)
 	}
 	return c.Client.Do(ctx, c.op, params, body, out, append(c.Options, client.WithKey(c.key))...)
 }
@@ -213,65 +227,4 @@ func (c *Builder) expand(text string) string {
 		text = strings.ReplaceAll(text, "{"+name+"}", c.Flags().Arg(i))
 	}
 	return text
-}
-
-func isList(op *rest.Operation) bool {
-	return op.Method == http.MethodGet && op.Out != nil && slices.ContainsFunc(op.Params, func(p rest.Param) bool {
-		return p.Name == "page_token"
-	})
-}
-
-// List reads up to limit rows of a list, or all if limit is 0. It returns the last page with the rows
-// of all pages, so NextPageToken is set if more may follow.
-func List[Params, Out any](
-	ctx context.Context, c *client.Client, e rest.Endpoint[Params, rest.None, Out], params Params, limit int,
-) (*Out, error) {
-	out := new(Out)
-	if err := readList(ctx, c, e.Operation, params, limit, out); err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-// readList does the work of List. params is the endpoint's Params, and out points to its Out.
-func readList(ctx context.Context, c *client.Client, op *rest.Operation, params any, limit int, out any) error {
-	query := reflect.New(reflect.TypeOf(params)).Elem() // a copy whose fields can be set
-	query.Set(reflect.ValueOf(params))
-	size := query.FieldByName("PageSize")
-	token := query.FieldByName("PageToken")
-
-	page := reflect.ValueOf(out).Elem()
-	field := rowsField(op.Out)
-	rows := reflect.MakeSlice(field.Type, 0, 0)
-	for {
-		size.SetInt(rest.MaxPage)
-		if limit > 0 {
-			size.SetInt(int64(min(rest.MaxPage, limit-rows.Len())))
-		}
-		page.SetZero() // decoding would keep the previous page's token if this page has none
-		if err := c.Do(ctx, op, query.Interface(), nil, out); err != nil {
-			return err
-		}
-		rows = reflect.AppendSlice(rows, page.FieldByIndex(field.Index))
-
-		next := page.FieldByName("NextPageToken")
-		if next.IsZero() || (limit > 0 && rows.Len() >= limit) {
-			page.FieldByIndex(field.Index).Set(rows)
-			return nil
-		}
-		if next.Equal(token) {
-			return fsm.Errorf(fsm.Internal, "pagination does not advance: the server repeated a page token")
-		}
-		token.Set(next)
-	}
-}
-
-// rowsField returns the field of a page that holds its rows: the first slice of structs.
-func rowsField(page reflect.Type) reflect.StructField {
-	for f := range page.Fields() {
-		if f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct {
-			return f
-		}
-	}
-	panic("command: " + page.Name() + " has no rows")
 }

@@ -22,8 +22,10 @@ type View struct {
 }
 
 // PrintJSON prints v as indented JSON, without HTML escaping.
-func (a *App) PrintJSON(v any) error {
-	enc := json.NewEncoder(a.Stdout)
+func (a *App) PrintJSON(v any) error { return writeJSON(a.Stdout, v) }
+
+func writeJSON(w io.Writer, v any) error {
+	enc := json.NewEncoder(w)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", "  ")
 	return enc.Encode(v)

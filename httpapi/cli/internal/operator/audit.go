@@ -13,7 +13,7 @@ import (
 
 func auditCommand(a *command.App) *cobra.Command {
 	var since string
-	var stale, more bool
+	var stale bool
 	c := command.NewCall(a, rest.ListAuditRecords, &cobra.Command{
 		Use:     "audit",
 		Short:   "List administrative acts, newest first",
@@ -43,14 +43,9 @@ record, with the number of its changes.`,
 		c.Params.Since, err = command.ParsePast("--since", since)
 		return err
 	}
-	c.After = func(log *rest.AuditLog) error {
-		more = log.NextPageToken != ""
-		log.NextPageToken = "" // no flag takes it
-		return nil
-	}
 
-	return a.Online(c.Print(func(p *term.Page, log *rest.AuditLog) {
-		p.Table(auditTable(log.Records))
+	table := func(part *rest.AuditLog) *term.Table { return auditTable(part.Records) }
+	return a.Online(c.Stream(table, func(p *term.Page, log *rest.AuditLog, more bool) {
 		if more {
 			p.Printf("There are older records; --limit 0 lists all.\n")
 		}

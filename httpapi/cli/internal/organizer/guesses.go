@@ -212,14 +212,13 @@ func huntSubmissions(a *command.App) *cobra.Command {
 		c.Params.Since, err = command.ParsePast("--since", since)
 		return err
 	}
-	c.After = func(all *rest.HuntSubmissions) error {
-		all.NextPageToken = "" // no flag takes it
-		return nil
-	}
-	return c.Print(func(p *term.Page, all *rest.HuntSubmissions) {
-		titles := readTitles(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt)
-		p.Table(titles.addTo(feedTable(all.Submissions)))
-	})
+	var titles clueTitles
+	return c.Stream(func(part *rest.HuntSubmissions) *term.Table {
+		if titles == nil {
+			titles = readTitles(c.Cmd.Context(), c.Cmd.Client, c.Params.Hunt)
+		}
+		return titles.addTo(feedTable(part.Submissions))
+	}, nil)
 }
 
 func feedTable(rows []rest.HuntSubmission) *term.Table {

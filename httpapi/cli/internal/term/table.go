@@ -1,12 +1,12 @@
 package term
 
 import (
+	"bytes"
 	"io"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
-	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/jedib0t/go-pretty/v6/text"
 )
 
@@ -14,8 +14,8 @@ import (
 // draw them in one.
 func init() { text.OverrideRuneWidthEastAsianWidth(false) }
 
-// Table collects rows for go-pretty, which aligns them. It adds what that library lacks: it replaces control
-// characters, and chooses the columns to truncate on a narrow terminal.
+// Table collects rows, and aligns them by the widths that go-pretty measures. It replaces control characters, and
+// chooses the columns to truncate on a narrow terminal.
 type Table struct {
 	columns []column
 	rows    [][]string
@@ -26,6 +26,8 @@ type column struct {
 	right bool // right-aligned
 	whole bool // never truncated, because users copy the value
 	time  bool // truncated at the start, to keep the time of day
+
+	optional bool // left out if every cell is "-"
 }
 
 // NewTable returns a table with the given column titles. The prefix ">" right-aligns a column, "="
@@ -61,11 +63,17 @@ func cellText(cell any) string {
 	return strings.ReplaceAll(Printable(formatCell(cell)), "\n", string(utf8.RuneError))
 }
 
-// WithoutEmpty removes those of the named columns in which every cell is "-".
+// WithoutEmpty leaves out those of the named columns in which every cell is "-".
 func (t *Table) WithoutEmpty(titles ...string) *Table {
 	for _, title := range titles {
-		i := t.indexOf(title)
-		if slices.ContainsFunc(t.rows, func(row []string) bool { return row[i] != "-" }) {
+		t.columns[t.indexOf(title)].optional = true
+	}
+	return t
+}
+
+func (t *Table) removeEmpty() {
+	for i, c := range slices.Backward(t.columns) {
+		if !c.optional || slices.ContainsFunc(t.rows, func(row []string) bool { return row[i] != "-" }) {
 			continue
 		}
 		t.columns = slices.Delete(t.columns, i, i+1)
@@ -73,7 +81,6 @@ func (t *Table) WithoutEmpty(titles ...string) *Table {
 			t.rows[r] = slices.Delete(t.rows[r], i, i+1)
 		}
 	}
-	return t
 }
 
 // WithDerived inserts a column after the named one, from whose cells derive computes its own. The new column is left
@@ -97,45 +104,66 @@ const minCut = 12
 // Write prints the table. If limit is not 0, the widest columns are truncated, down to minCut,
 // until a line fits in limit cells.
 func (t *Table) Write(w io.Writer, limit int, bold func(string) string) error {
-	out := table.NewWriter()
-	out.SetStyle(table.Style{Box: table.BoxStyle{PaddingRight: gap}})
-	out.SuppressTrailingSpaces()
+	return new(TableParts).write(w, t, true, limit, bold)
+}
 
-	var titles table.Row
-	var configs []table.ColumnConfig
-	for i, width := range t.widths(limit) {
-		config := table.ColumnConfig{Number: i + 1, WidthMax: width, WidthMaxEnforcer: cut}
-		if t.columns[i].right {
-			config.Align = text.AlignRight
-			config.AlignHeader = text.AlignRight
-		}
-		if t.columns[i].time {
-			config.WidthMaxEnforcer = cutTime
-		}
-		titles = append(titles, t.columns[i].title)
-		configs = append(configs, config)
+// TableParts prints tables with the same columns as the parts of one table. A column can grow wider from one part to
+// the next. If there are several parts, empty columns remain, because a later part may fill them.
+type TableParts struct {
+	widths []int // of the previous part
+}
+
+func (p *TableParts) write(w io.Writer, t *Table, last bool, limit int, bold func(string) string) error {
+	first := p.widths == nil
+	if first && last {
+		t.removeEmpty()
 	}
-	out.SetColumnConfigs(configs)
-	out.AppendHeader(titles)
+	p.widths = t.widths(p.widths, limit)
 
-	for _, cells := range t.rows {
-		row := make(table.Row, len(cells))
-		for i, cell := range cells {
-			row[i] = cell
+	var out []byte
+	if first {
+		var titles []string
+		for _, c := range t.columns {
+			titles = append(titles, c.title)
 		}
-		out.AppendRow(row)
+		out = append(out, bold(string(t.appendRow(nil, titles, p.widths)))+"\n"...)
 	}
-
-	head, body, _ := strings.Cut(out.Render()+"\n", "\n")
-	_, err := io.WriteString(w, bold(head)+"\n"+body)
+	for _, row := range t.rows {
+		out = append(t.appendRow(out, row, p.widths), '\n')
+	}
+	_, err := w.Write(out)
 	return err
 }
 
-// widths returns the width of each column in cells, as Write describes it.
-func (t *Table) widths(limit int) []int {
+// appendRow appends a line without its line break.
+func (t *Table) appendRow(out []byte, cells []string, widths []int) []byte {
+	start := len(out)
+	for i, cell := range cells {
+		width := Width(cell)
+		if width > widths[i] {
+			if t.columns[i].time {
+				cell = cutTime(cell, widths[i])
+			} else {
+				cell = cut(cell, widths[i])
+			}
+			width = Width(cell)
+		}
+
+		padding := strings.Repeat(" ", max(widths[i]-width, 0))
+		if t.columns[i].right {
+			cell, padding = padding, cell
+		}
+		out = append(append(append(out, cell...), padding...), gap...)
+	}
+	return out[:start+len(bytes.TrimRight(out[start:], " "))]
+}
+
+// widths returns the width of each column in cells, as Write describes it. atLeast may be nil.
+func (t *Table) widths(atLeast []int, limit int) []int {
 	widths := make([]int, len(t.columns))
+	copy(widths, atLeast)
 	for i, c := range t.columns {
-		widths[i] = Width(c.title)
+		widths[i] = max(widths[i], Width(c.title))
 	}
 	for _, row := range t.rows {
 		for i, cell := range row {
