@@ -110,3 +110,14 @@ func TestMisspelledGuessIsReadOnce(t *testing.T) {
 		t.Errorf("a guess of one word takes %v allocations, and one of eight %v", oneWord, eightWords)
 	}
 }
+
+func TestWithoutFinalStop(t *testing.T) {
+	for text, want := range map[string]string{
+		"": "", ".": ".", "oak.": "oak", "oak .": "oak", "42.": "42", "東京。": "東京", "e\u0301.": "e\u0301",
+		"oak..": "oak..", "oak!.": "oak!.", "- .": "- .", "a. b": "a. b",
+	} {
+		if got := withoutFinalStop(text); got != want {
+			t.Errorf("%q becomes %q, want %q", text, got, want)
+		}
+	}
+}
