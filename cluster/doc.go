@@ -8,11 +8,14 @@
 //
 // Where to start reading:
 //
-//	the components, their start and stop   node.go, then wiring.go
+//	the components, their start and stop   wiring.go, then node.go
 //	the path of a submission               engine.go
 //	what happens when a leader fails       internal/replica/failover.go
 //	how a partition splits                 internal/replica/split.go
 //	how replicas follow the table          internal/replica/doc.go
+//
+// The files depend on each other in one direction. Node (node.go, gauges.go) uses Parts (wiring.go), which creates the
+// types of the other files and gives each what it needs.
 //
 // # Subpackages
 //

@@ -5,12 +5,9 @@ import (
 	"context"
 	"log/slog"
 	"sync/atomic"
-	"time"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/internal/clock"
-	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -50,6 +47,7 @@ type nodeEngine struct {
 	client    *replica.Client
 	replicas  *replica.Set
 	metadata  *metadata
+	space     *spaceGuard
 	keyring   engine.Keyring
 	blobs     engine.Blobs
 	documents engine.Documents
@@ -72,7 +70,7 @@ func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res p
 	if err := replica.SetLevel(ctx, e.metadata.Group, e.hooks, cmd); err != nil {
 		return res, err
 	}
-	if err := e.checkSpace(id, cmd); err != nil {
+	if err := e.space.check(id, e.hooks, cmd); err != nil {
 		return res, err
 	}
 
@@ -210,7 +208,7 @@ func (e *nodeEngine) Keyring() engine.Keyring { return e.keyring }
 
 func (e *nodeEngine) Blobs() engine.Blobs { return e.blobs }
 
-func (e *nodeEngine) Documents() engine.Documents { return documents{e.documents, e.metadata} }
+func (e *nodeEngine) Documents() engine.Documents { return e.documents }
 
 // partitionOf returns the partition that owns a request's slot according to this node's table. The table may be
 // stale, so the result is only what the request is admitted for, and where routing starts.
@@ -227,33 +225,4 @@ func (e *nodeEngine) partitionOf(
 	}
 
 	return st.PartitionOf(slot(st.Layout(hunt))), err
-}
-
-// metadata implements engine.Metadata.
-type metadata struct {
-	*meta.Group
-	version   string
-	clock     *clock.Clock
-	confirmed func(period time.Duration) fsm.Time
-	opened    time.Time           // when Open returned
-	fullNodes func() []fsm.NodeID // those whose disks are full
-	rates     func() []uint32     // see heartbeat.Response.Rates
-}
-
-func (m *metadata) Leads() bool     { return m.Raft().Leads() }
-func (m *metadata) Version() string { return m.version }
-
-func (m *metadata) Now() fsm.Time { return m.clock.Time() }
-
-func (m *metadata) ConfirmedNow(period time.Duration) fsm.Time { return m.confirmed(period) }
-
-func (m *metadata) AwaitStartup(ctx context.Context) {
-	left := clock.SettleTimeout - time.Since(m.opened)
-	if m.Synced() || left <= 0 {
-		return
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, left)
-	defer cancel()
-	_ = m.ReadIndex(ctx) // without a quorum, the local copy is the best there is
 }

@@ -33,9 +33,6 @@ func newExchange(router *rpc.Router, book *identity.AddressBook) *Exchange {
 	return x
 }
 
-// Exchange returns the node's exchange.
-func (n *Node) Exchange() *Exchange { return n.exchange }
-
 // Share replaces this node's value. The caller must not modify it afterwards.
 func (x *Exchange) Share(value []byte) { x.value.Store(&value) }
 

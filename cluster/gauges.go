@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/condition"
 	"cairn/cluster/internal/blobs"
 	"cairn/cluster/internal/health"
+	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm/controller/table"
 )
 
@@ -60,38 +61,39 @@ type ReplicaGauges struct {
 
 // Gauges returns the current values.
 func (n *Node) Gauges() Gauges {
-	st := n.meta.State()
+	p := n.parts
+	st := p.Meta.State()
 	g := Gauges{
-		ControllerContact: n.meta.Raft().SinceLeaderContact(),
+		ControllerContact: p.Meta.Raft().SinceLeaderContact(),
 		Partitions:        len(st.Partitions()),
 		TableVersion:      st.TableVersion(),
 		Nodes:             map[string]int{},
 		WantReplicas:      st.Replicas(),
 	}
-	g.ClockOffset, _ = n.heartbeats.ClockOffset()
-	g.HuntsAhead = len(n.logTimes.hunts())
-	g.HuntsLoaded = n.replicas.LoadedHunts()
-	g.HuntLoads = n.replicas.HuntLoads()
-	g.Messages, g.Bytes = n.link.Sent()
-	g.Writes = n.link.Writes()
-	g.Certificate = n.certs.Expires()
-	g.Heartbeats, g.Lost = n.heartbeats.Counts()
-	g.Admission = n.scheduler.Stats()
-	g.CutOff = n.router.Breakers().Count()
-	g.Blobs = n.blobs.Stats()
-	g.Backups = n.backups.Stats()
-	g.Free, _ = n.conf.Dir.Free()
+	g.ClockOffset, _ = p.Heartbeats.ClockOffset()
+	g.HuntsAhead = len(p.logTimes.hunts())
+	g.HuntsLoaded = p.Replicas.LoadedHunts()
+	g.HuntLoads = p.Replicas.HuntLoads()
+	g.Messages, g.Bytes = p.Link.Sent()
+	g.Writes = p.Link.Writes()
+	g.Certificate = p.Certs.Expires()
+	g.Heartbeats, g.Lost = p.Heartbeats.Counts()
+	g.Admission = p.Scheduler.Stats()
+	g.CutOff = p.Router.Breakers().Count()
+	g.Blobs = p.Blobs.Stats()
+	g.Backups = p.Backups.Stats()
+	g.Free, _ = p.Config.Dir.Free()
 
 	g.StoreFailing = map[string]bool{}
-	for _, s := range n.storeResults() {
+	for _, s := range p.stores.results() {
 		g.StoreFailing[s.Use] = s.Error != ""
 	}
-	g.ForeignPeers = len(n.foreign.Warnings()) > 0
-	if lost := n.diverged.Load(); lost != nil {
+	g.ForeignPeers = len(p.foreign.Warnings()) > 0
+	if lost := p.imageMonitor.diverged.Load(); lost != nil {
 		g.LostWrites = len(lost.groups)
 	}
 
-	for _, id := range n.replicas.QuarantinedHunts() {
+	for _, id := range p.Replicas.QuarantinedHunts() {
 		g.HuntsQuarantined = append(g.HuntsQuarantined, n.MetricLabel(string(id)))
 	}
 
@@ -104,7 +106,7 @@ func (n *Node) Gauges() Gauges {
 	}
 	for _, m := range st.Members() {
 		// Only the controller's leader runs the failure detector, so no other node counts suspects.
-		switch detected, known := n.coordinator.NodeState(m.ID); {
+		switch detected, known := p.Coordinator.NodeState(m.ID); {
 		case known && m.State == table.Alive && detected != health.Alive:
 			g.Nodes[admin.StatusSuspect]++
 		case m.State == table.Alive && m.AdminState != table.Serving:
@@ -114,7 +116,7 @@ func (n *Node) Gauges() Gauges {
 		}
 	}
 
-	for _, r := range n.replicas.All() {
+	for _, r := range p.Replicas.All() {
 		g.Replicas = append(g.Replicas, ReplicaGauges{
 			Partition: strconv.Itoa(int(r.ID())),
 			Group:     r.Raft().Name(),
@@ -135,17 +137,18 @@ const cutOffAfter = 10 * time.Second
 // The controller's leader reports all that the status shows. Other nodes report only their own, so a scrape causes no
 // call between nodes. A node that is starting or cut off has old state, which could cause a false alert.
 func (n *Node) Conditions() map[string]bool {
-	if n.meta.Raft().SinceLeaderContact() > cutOffAfter {
+	p := n.parts
+	if p.Meta.Raft().SinceLeaderContact() > cutOffAfter {
 		return map[string]bool{condition.ControllerUnreachable.Code: true}
-	} else if !n.meta.Synced() {
+	} else if !p.Meta.Synced() {
 		return nil
 	}
 
-	warnings := n.warnings()
-	if n.meta.Raft().Leads() {
+	warnings := p.warnings.all()
+	if p.Meta.Raft().Leads() {
 		ctx, cancel := context.WithTimeout(n.ctx, admin.ViewTimeout)
 		defer cancel()
-		if v, err := n.admin.LeaderView(ctx); err == nil {
+		if v, err := p.Admin.LeaderView(ctx); err == nil {
 			warnings = append(warnings, v.Warnings...)
 		}
 	}
@@ -164,3 +167,25 @@ func (n *Node) ratesByLabel(list []admin.Usage) map[string]float64 {
 	}
 	return rates
 }
+
+// busiest returns the busiest hunts and owners of the partitions that this node leads.
+func (n *Node) busiest() admin.Busiest {
+	var leaders []heartbeat.Replica
+	for _, r := range n.parts.Heartbeats.Last().Replicas {
+		if r.Leads {
+			leaders = append(leaders, r)
+		}
+	}
+	return admin.BusiestOf(leaders)
+}
+
+// CountGuess adds a guess that got its verdict after took to the cluster's history. It takes no lock.
+func (n *Node) CountGuess(took time.Duration) { n.parts.History.CountGuess(took) }
+
+// CountFailedGuess adds a guess that the cluster could not serve to its history. It takes no lock.
+func (n *Node) CountFailedGuess() { n.parts.History.CountFailure() }
+
+// MetricLabel returns what stands for the id of a hunt or an owner in metrics. These may be served without
+// authentication, and the id of an unlisted hunt is all that it takes to open its page. The label is a keyed hash,
+// so that a guessed id cannot be confirmed either.
+func (n *Node) MetricLabel(id string) string { return metricLabel(n.parts.Auth, id) }

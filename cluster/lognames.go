@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 
+	"cairn/cluster/internal/meta"
 	"cairn/fsm"
 )
 
@@ -55,9 +56,14 @@ func nodesIn(value slog.Value) []fsm.NodeID {
 	return nil
 }
 
-// memberName returns the name of a member, or "" if this node does not know it yet. It takes no lock.
-func (n *Node) memberName(id fsm.NodeID) string {
-	if n.meta == nil { // the node is being built
+// memberNames looks up names in the controller's state.
+type memberNames struct {
+	meta *meta.Group // nil until the group is created, which needs the logger
+}
+
+// of returns the name of a member, or "" if this node does not know it yet. It takes no lock.
+func (n *memberNames) of(id fsm.NodeID) string {
+	if n.meta == nil {
 		return ""
 	}
 	m, _ := n.meta.State().Member(id)

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -28,15 +27,18 @@ const (
 //
 // The monitor is safe for concurrent use.
 type logTimeMonitor struct {
+	replicas *replica.Set
+	log      *slog.Logger
+
 	mu     sync.Mutex
 	ahead  []fsm.HuntID // sorted
 	logged time.Time
 }
 
 // update finds the hunts that are ahead, and logs them if they have changed or timeLogInterval has passed.
-func (t *logTimeMonitor) update(replicas []*replica.Replica, now fsm.Time, log *slog.Logger) {
+func (t *logTimeMonitor) update(now fsm.Time) {
 	times := map[fsm.HuntID]fsm.Time{}
-	for _, r := range replicas {
+	for _, r := range t.replicas.All() {
 		r.View(func(m *partition.Machine) {
 			for _, h := range m.HuntsAhead(now) {
 				times[h.ID] = max(times[h.ID], m.HuntTime(h.ID))
@@ -52,10 +54,11 @@ func (t *logTimeMonitor) update(replicas []*replica.Replica, now fsm.Time, log *
 	}
 
 	if len(ahead) == 0 && len(t.ahead) > 0 {
-		log.Info("no hunt's time is ahead of the clock any more")
+		t.log.Info("no hunt's time is ahead of the clock any more")
 	}
 	for _, id := range ahead[:min(len(ahead), maxTimeWarnings)] {
-		log.Error(`a hunt's time is ahead of the clock and stands still: if the clock is right, run "cairn hunt repair-time"`,
+		t.log.Error(
+			`a hunt's time is ahead of the clock and stands still: if the clock is right, run "cairn hunt repair-time"`,
 			"hunt", id, "log_time", times[id], "ahead", times[id].Std().Sub(now.Std()).Round(time.Second))
 	}
 	t.ahead = ahead
@@ -76,31 +79,4 @@ func (t *logTimeMonitor) warnings() (all []condition.Warning) {
 				`If the clock is right, run "cairn hunt repair-time %[1]s".`, id))
 	}
 	return all
-}
-
-// check always passes, because the node serves all other hunts. Readiness is public, so it names none.
-func (t *logTimeMonitor) check() Check {
-	c := Check{Name: "time", OK: true}
-	if len(t.hunts()) > 0 {
-		c.Detail = `the log time of a hunt is ahead of this node's clock: see "cairn status"`
-	}
-	return c
-}
-
-// clockWarnings returns a warning if the node's clock is far behind the times in the controller's state. Comparing
-// the members' clocks does not show that on a single node, or if all clocks are wrong alike.
-func (n *Node) clockWarnings() []condition.Warning {
-	st := n.meta.State()
-	if !n.clock.Settled() || !st.ClockBehind(n.clock.Time()) {
-		return nil
-	}
-
-	latest, hunt := st.LatestTime()
-	event := "the cluster was created"
-	if hunt != "" {
-		event = fmt.Sprintf("hunt %s was changed", hunt)
-	}
-	return []condition.Warning{condition.ClockBehind.Warn(
-		"The clock is behind the stored data: %s at %s, which is in its future.",
-		event, latest.Std().Format(time.RFC3339))}
 }

@@ -4,130 +4,36 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"log/slog"
-	"math/rand/v2"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"cairn/cluster/admin"
 	"cairn/cluster/admission"
 	"cairn/cluster/auth"
 	"cairn/cluster/backup"
-	"cairn/cluster/engine"
-	"cairn/cluster/internal/blobs"
-	"cairn/cluster/internal/clock"
-	"cairn/cluster/internal/coordinator"
-	"cairn/cluster/internal/heartbeat"
-	"cairn/cluster/internal/history"
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/membership"
-	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/oldimage"
 	"cairn/cluster/internal/placement"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rotation"
-	"cairn/cluster/internal/rpc"
 	"cairn/cluster/internal/transport"
 	"cairn/cluster/upgrade"
 	"cairn/fsm"
 	"cairn/fsm/controller/table"
 )
 
-// Node is a running member of a cluster. It creates the components (see wiring.go), starts and stops them,
-// and reports readiness. It has no logic of the cluster itself, and no component refers back to it. It is
-// safe for concurrent use.
-//
-// The data plane serves requests. An arrow is a call.
-//
-//	application (the game)
-//	  | engine.Engine
-//	  v
-//	nodeEngine --> admission.Scheduler            waits for a permit, or sheds the request
-//	  |
-//	  v
-//	replica.Client --> rpc.Router                 finds the partition's leader, and retries
-//	                     |      |
-//	        on this node |      | on another node
-//	                     |      v
-//	                     |    transport.Link <--> other nodes
-//	                     |      |        ^
-//	                     v      v        | Raft's messages
-//	                   replica.Set --> raftgroup --> store
-//	                     | engine.Hooks
-//	                     v
-//	                   application                prepares commands, evaluates queries
-//
-// The control plane decides where replicas run. An arrow is a flow of data, and the flow is a loop.
-//
-//	replica.Set --> heartbeat.Sender --> coordinator      acts only on the controller's leader
-//	  ^                                    |
-//	  |                                    v commands
-//	  |                                  meta.Group <---- admin, auth, membership, rotation, upgrade
-//	  |                                    |
-//	  |                                    v the partition table, on every node
-//	  +--- replica.Manager <---------------+              starts and drops the local replicas
-//	  +--- replica.Reconciler <------------+              changes the voters of the groups led here
-type Node struct {
-	conf  Config
-	clock *clock.Clock
-	id    *identity.Identity
-	log   *slog.Logger
+// MaintainInterval is the period of engine.Hooks.Maintain.
+const MaintainInterval = 2 * time.Second
 
-	started   time.Time
-	restarted bool                                  // this process has not created the cluster
-	confirmed atomic.Pointer[engine.ConfirmedClock] // nil until the clock is worth observing
+// Node is a running member of a cluster. It starts and stops its Parts, and reports their state. It has no logic of the
+// cluster itself, and no part refers back to it. It is safe for concurrent use.
+type Node struct {
+	parts *Parts
 
 	ctx     context.Context // ends when the node stops
 	cancel  context.CancelFunc
 	running sync.WaitGroup // the node's own goroutines
-	tasks   *engine.Tasks  // the application's goroutines
-
-	// Communication with other nodes.
-	link        *transport.Link
-	addressBook *identity.AddressBook // the members' addresses; also the allow-list of the node port
-	certs       *rotation.Certificates
-	router      *rpc.Router
-
-	// The Raft groups on this node.
-	meta       *meta.Group  // the controller
-	replicas   *replica.Set // the partitions
-	manager    *replica.Manager
-	leadership *replica.Leadership
-
-	// The protection against old disk images.
-	images     *oldimage.Checker
-	terms      *oldimage.TermFile
-	oldImageAt time.Time                  // when this process found its directory to be one; otherwise zero
-	diverged   atomic.Pointer[divergence] // see reportLosses
-
-	// The path of a request.
-	engine    *nodeEngine
-	hooks     engine.Hooks
-	scheduler *admission.Scheduler
-	turns     *admission.Turns
-	client    *replica.Client
-	blobs     *blobs.Service
-
-	// The control plane.
-	auth        *auth.Service
-	rotation    *rotation.Service
-	membership  *membership.Service
-	heartbeats  *heartbeat.Sender
-	coordinator *coordinator.Coordinator
-	admin       *admin.Service
-	backups     *backup.Service
-	upgrades    *upgrade.Service
-	exchange    *Exchange
-
-	// Observations for readiness checks, warnings and metrics.
-	history      *history.Recorder
-	disk         diskProbe
-	quarantined  atomic.Bool // the last result of Dir.HasQuarantine
-	hostReplaced atomic.Bool // see SetHostReplaced
-	logTimes     logTimeMonitor
-	stores       []*storeMonitor
-	foreign      *membership.ForeignPeers
 }
 
 // Open starts a node. On an empty data directory it joins the cluster at Config.Join, retrying until
@@ -148,12 +54,12 @@ func Open(ctx context.Context, conf Config, deliver func(InitialTokens) error) (
 		conf.Listener = transport.Share(conf.Listener)
 	}
 
-	n := &Node{conf: conf, log: conf.Logger, clock: clock.New(conf.Now, conf.Phase), started: time.Now()}
+	n := &Node{}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
-	n.tasks = engine.NewTasks(n.ctx)
+	n.parts = newParts(n.ctx, conf)
 
 	err := n.start(ctx)
-	if err == nil && n.id.Bootstrapping {
+	if err == nil && n.parts.Identity.Bootstrapping {
 		err = n.bootstrap(ctx, deliver)
 	}
 	if err != nil {
@@ -162,7 +68,7 @@ func Open(ctx context.Context, conf Config, deliver func(InitialTokens) error) (
 		return nil, err
 	}
 
-	n.engine.metadata.opened = time.Now()
+	n.parts.metadata.opened = time.Now()
 	return n, nil
 }
 
@@ -171,22 +77,22 @@ func Open(ctx context.Context, conf Config, deliver func(InitialTokens) error) (
 // The node serves Raft's messages as soon as its groups are open, because a quorum may depend on it. It serves
 // requests for partitions only later, once it has seen a current controller state; see syncWithController.
 func (n *Node) start(ctx context.Context) (err error) {
+	p := n.parts
+
 	// The identity comes from the data directory. On the first start, obtaining one may mean joining a cluster.
-	if n.addressBook, err = identity.OpenAddressBook(n.conf.Dir); err != nil {
+	if p.Book, err = identity.OpenAddressBook(p.Config.Dir); err != nil {
 		return fmt.Errorf("read the member list: %w", err)
 	}
-	if n.id, err = membership.Establish(ctx, n.membershipConfig()); err != nil {
+	if p.Identity, err = membership.Establish(ctx, p.membershipConfig()); err != nil {
 		return err
 	}
-	if n.id.Bootstrapping { // there is no other clock to compare with
-		n.clock.Settle()
+	if p.Identity.Bootstrapping { // there is no other clock to compare with
+		p.Clock.Settle()
 	}
-	n.restarted = !n.id.Bootstrapping
-	n.conf.Name = n.id.Name
-	n.conf.Zone = n.id.Zone
-	n.log = slog.New(namingHandler{n.log.Handler(), n.memberName}).With("node", n.conf.Name)
+	p.Config.Name = p.Identity.Name
+	p.Config.Zone = p.Identity.Zone
 
-	if err := n.build(); err != nil {
+	if err := p.build(n.ctx); err != nil {
 		return err
 	}
 
@@ -194,63 +100,87 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 
-	if err := n.meta.Open(ctx, n.membership.Renew); err != nil {
+	if err := p.Meta.Open(ctx, p.metaHooks()); err != nil {
 		return err
 	}
 
 	// The node port admits only members. The stored member list may be out of date, so the nodes in the
 	// controller's Raft configuration are admitted too.
-	if err := n.membership.AllowConfigured(); err != nil {
+	if err := p.Membership.AllowConfigured(); err != nil {
 		return err
 	}
 	n.running.Go(func() {
-		if err := n.link.Serve(); err != nil {
-			n.conf.Fatal(fmt.Errorf("the node port failed: %w", err))
+		if err := p.Link.Serve(p.linkHandlers()); err != nil {
+			p.Config.Fatal(fmt.Errorf("the node port failed: %w", err))
 		}
 	})
 
-	if err := n.replicas.Open(n.hooks); err != nil {
+	if err := p.Replicas.Open(p.replicaHooks()); err != nil {
 		return err
 	}
-	n.leadership.Start()
+	p.Leadership.Start()
 
 	n.startLoops()
 	return nil
 }
 
+// checkDirectory looks for the two ways in which a copy of a data directory breaks Raft: a second process votes under
+// the same name, or the copy has forgotten votes and entries. It must return before any replica is opened.
+func (n *Node) checkDirectory() error {
+	p := n.parts
+
+	// Both checks wait for peers that are down, so they ask at the same time.
+	asked := make(chan oldimage.Evidence, 1)
+	n.running.Go(func() { asked <- p.Images.Ask(n.ctx) })
+	if err := p.Membership.CheckNotRunning(n.ctx); err != nil {
+		return err
+	}
+	if err := p.Images.Check(<-asked); err != nil {
+		return fmt.Errorf("check whether the data directory is an old image: %w", err)
+	}
+
+	if p.Identity.OldImage {
+		p.imageMonitor.foundAt = time.Now()
+		p.Config.Waiting("the data directory is an old image; waiting for a quorum of the other nodes, " +
+			"so start any that are down")
+	}
+	return nil
+}
+
 // startLoops starts the node's background work, which runs until n.ctx ends.
 func (n *Node) startLoops() {
+	p := n.parts
 	reconciler := replica.NewReconciler(
-		n.replicas, n.leadership, n.coordinator.Unfit, n.blobs.Guard, n.blobs.Documents.Guard,
+		p.Replicas, p.Leadership, p.Coordinator.Unfit, p.Blobs.Guard, p.Blobs.Documents.Guard,
 	)
-	rebuilder := replica.NewRebuilder(n.client, n.backups.FetchState)
-	unloadIdle := func(ctx context.Context) { n.replicas.UnloadIdle(ctx, n.conf.UnloadAfter) }
+	rebuilder := replica.NewRebuilder(p.Client, p.Backups.FetchState)
+	unloadIdle := func(ctx context.Context) { p.Replicas.UnloadIdle(ctx, p.Config.UnloadAfter) }
 	loops := []func(context.Context){
-		n.followController,             // completes the startup, then starts and drops replicas
-		n.membership.Discover,          // refreshes a stale member list from other nodes
-		n.rotation.Run,                 // renews the certificate and rotates the cluster's secrets
+		p.sync.run,                     // completes the startup, then starts and drops replicas
+		p.Membership.Discover,          // refreshes a stale member list from other nodes
+		p.Rotation.Run,                 // renews the certificate and rotates the cluster's secrets
 		reconciler.Run,                 // changes voters and leaders, and continues splits
-		n.purgeLog,                     // removes erased data from the disk
-		n.confirmClock,                 // observes the clock, for deletions by age
-		n.saveTerms,                    // records which entries are committed
-		n.reportLosses,                 // records that a diverged replica had writes that are lost
-		n.coordinator.Run,              // detects failures and plans placement
+		p.purger.run,                   // removes erased data from the disk
+		p.clockMonitor.run,             // observes the clock, for deletions by age
+		p.imageMonitor.saveTerms,       // records which entries are committed
+		p.imageMonitor.reportLosses,    // records that a diverged replica had writes that are lost
+		p.Coordinator.Run,              // detects failures and plans placement
 		n.maintain,                     // calls the application's periodic work
-		n.heartbeats.Run,               // reports this node's state to the controller's leader
-		n.history.Run,                  // ends a sample of the guesses with every second
+		p.Heartbeats.Run,               // reports this node's state to the controller's leader
+		p.History.Run,                  // ends a sample of the guesses with every second
 		n.awaitRemoval,                 // reports that this node is no longer a member
 		n.exitIfDuplicate,              // exits if this process runs on a copy of another's directory
-		n.blobs.Run,                    // repairs, verifies and collects uploaded files and documents
-		n.backups.Run,                  // takes scheduled backups
-		n.backups.RequestBackups,       // asks for a backup after an erasure or a revocation
-		n.watchSpace,                   // checks the free disk space
-		n.watchFiles,                   // exits if files of the data directory are deleted
-		n.upgrades.Run,                 // finalizes upgrades that are due
-		n.backups.ExpireUpgradeBackups, // deletes old backups that upgrades have taken
-		n.backups.ExpireLocalBackups,   // deletes a single server's backups after they have ended
-		n.backups.WatchFormer,          // notices when a former destination has been cleared
-		n.backups.LogWarnings,          // logs problems with backups
-		n.replicas.RecordSpreads,       // records hunts that have outgrown their home slot
+		p.Blobs.Run,                    // repairs, verifies and collects uploaded files and documents
+		p.Backups.Run,                  // takes scheduled backups
+		p.Backups.RequestBackups,       // asks for a backup after an erasure or a revocation
+		p.disk.watchSpace,              // checks the free disk space
+		p.disk.watchFiles,              // exits if files of the data directory are deleted
+		p.Upgrades.Run,                 // finalizes upgrades that are due
+		p.Backups.ExpireUpgradeBackups, // deletes old backups that upgrades have taken
+		p.Backups.ExpireLocalBackups,   // deletes a single server's backups after they have ended
+		p.Backups.WatchFormer,          // notices when a former destination has been cleared
+		p.Backups.LogWarnings,          // logs problems with backups
+		p.Replicas.RecordSpreads,       // records hunts that have outgrown their home slot
 		unloadIdle,                     // unloads idle hunts, and loads those that have work to do
 		rebuilder.Run,                  // rebuilds followers that have quarantined a hunt
 	}
@@ -258,196 +188,158 @@ func (n *Node) startLoops() {
 		n.running.Go(func() { loop(admission.ForAllTenants(n.ctx, "a loop of the node")) })
 	}
 
-	for _, m := range n.stores {
-		n.running.Go(func() { m.run(n.ctx, n.log, n.backups) })
+	for _, m := range p.stores {
+		n.running.Go(func() { m.run(n.ctx, p.log, p.Backups) })
 	}
 }
 
 // bootstrap creates a new cluster on this node and passes its tokens to deliver.
 func (n *Node) bootstrap(ctx context.Context, deliver func(InitialTokens) error) error {
-	expected := placement.SplitView{Nodes: n.conf.BootstrapExpect, Min: n.conf.Partitions, Max: n.conf.MaxPartitions}
-	return n.membership.Bootstrap(ctx, membership.Bootstrap{
+	p := n.parts
+	conf := p.Config
+	expected := placement.SplitView{Nodes: conf.BootstrapExpect, Min: conf.Partitions, Max: conf.MaxPartitions}
+	return p.Membership.Bootstrap(ctx, membership.Bootstrap{
 		Partitions: expected.Want(),
 		Settings: table.Settings{
-			NodeTimeout:   cmp.Or(n.conf.NodeTimeout, DefaultNodeTimeout).Microseconds(),
-			ReassignAfter: cmp.Or(n.conf.ReassignAfter, DefaultReassignAfter).Microseconds(),
+			NodeTimeout:   cmp.Or(conf.NodeTimeout, DefaultNodeTimeout).Microseconds(),
+			ReassignAfter: cmp.Or(conf.ReassignAfter, DefaultReassignAfter).Microseconds(),
 		},
-		Start: n.replicas.Bootstrap,
+		Start: p.Replicas.Bootstrap,
 		Deliver: func(tokens InitialTokens) error {
 			// Whoever gets the tokens may ask for the status at once. The last heartbeat may predate some
 			// partitions, which would then appear to be lost.
-			n.heartbeats.Send(n.ctx)
+			p.Heartbeats.Send(n.ctx)
 			return deliver(tokens)
 		},
 	})
 }
 
+// maintain calls Hooks.Maintain and checks the log times and the clock periodically, until ctx ends.
+func (n *Node) maintain(ctx context.Context) {
+	p := n.parts
+	for p.Clock.AwaitTick(ctx, MaintainInterval) {
+		p.Hooks.Maintain(ctx)
+		if p.Clock.Settled() {
+			p.logTimes.update(p.Clock.Time())
+		}
+		p.clockMonitor.logIfBehind()
+	}
+}
+
 // awaitRemoval calls Config.Left once this node is no longer a member.
 func (n *Node) awaitRemoval(ctx context.Context) {
-	hasNoReplicas := func() bool { return len(n.replicas.All()) == 0 }
-	if n.membership.AwaitRemoval(ctx, hasNoReplicas) {
-		n.log.Info(
+	p := n.parts
+	hasNoReplicas := func() bool { return len(p.Replicas.All()) == 0 }
+	if p.Membership.AwaitRemoval(ctx, hasNoReplicas) {
+		p.log.Info(
 			"this node has left the cluster or was removed; to join again, use a new data directory and keep this one until all partitions are ok",
 		)
-		n.leadership.SetDraining(true)
-		n.conf.Left()
+		p.Leadership.SetDraining(true)
+		p.Config.Left()
 	}
-}
-
-// purgeLog removes erased data from the log that the partitions share, until ctx ends.
-func (n *Node) purgeLog(ctx context.Context) {
-	purge := func() {
-		logs, err := n.conf.Dir.Logs()
-		if err == nil {
-			err = logs.Purge()
-		}
-		if err != nil && ctx.Err() == nil {
-			n.log.Warn("cannot remove erased data from the disk; will retry", "err", err)
-		}
-	}
-
-	early := time.After(n.conf.PurgeDelay / 3) // after the early purges of the groups
-
-	// A purge copies the whole live log. Nodes that were started together must not do that at the same time, because a
-	// commit would then find no fast majority.
-	regular := time.After(rand.N(n.conf.PurgeDelay))
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-early:
-			if n.purgesEarly() {
-				purge()
-			}
-		case <-regular:
-			purge()
-			regular = time.After(n.conf.PurgeDelay)
-		}
-	}
-}
-
-// purgesEarly reports whether it is time to purge what the last run has left. A single node may be a laptop on which
-// no run lasts for PurgeDelay.
-func (n *Node) purgesEarly() bool {
-	return n.restarted && n.clock.Alone() && time.Since(n.started) >= n.conf.PurgeDelay/6
 }
 
 // exitIfDuplicate ends the process if another one runs as the same node, on a copy of the data directory, and has
 // been running for longer.
 func (n *Node) exitIfDuplicate(ctx context.Context) {
-	if err := n.membership.AwaitCopy(ctx); err != nil {
-		n.conf.Fatal(err)
+	if err := n.parts.Membership.AwaitCopy(ctx); err != nil {
+		n.parts.Config.Fatal(err)
 	}
 }
 
 // ID returns the node's ID.
-func (n *Node) ID() fsm.NodeID { return n.id.Node }
+func (n *Node) ID() fsm.NodeID { return n.parts.Identity.Node }
 
 // Cluster returns the cluster's ID.
-func (n *Node) Cluster() string { return n.id.Cluster }
+func (n *Node) Cluster() string { return n.parts.Identity.Cluster }
 
 // Name returns the node's display name.
-func (n *Node) Name() string { return n.conf.Name }
+func (n *Node) Name() string { return n.parts.Config.Name }
 
 // Auth returns the node's token service.
-func (n *Node) Auth() *auth.Service { return n.auth }
+func (n *Node) Auth() *auth.Service { return n.parts.Auth }
 
 // Keys returns the service that rotates the cluster's keys.
-func (n *Node) Keys() *rotation.Service { return n.rotation }
+func (n *Node) Keys() *rotation.Service { return n.parts.Rotation }
 
 // Admin returns the service for the operator's commands.
-func (n *Node) Admin() *admin.Service { return n.admin }
+func (n *Node) Admin() *admin.Service { return n.parts.Admin }
 
 // Backups returns the service that takes backups.
-func (n *Node) Backups() *backup.Service { return n.backups }
+func (n *Node) Backups() *backup.Service { return n.parts.Backups }
 
 // Upgrades returns the service that finalizes upgrades.
-func (n *Node) Upgrades() *upgrade.Service { return n.upgrades }
+func (n *Node) Upgrades() *upgrade.Service { return n.parts.Upgrades }
+
+// Exchange returns the node's exchange.
+func (n *Node) Exchange() *Exchange { return n.parts.Exchange }
+
+// Ready reports whether this node should receive traffic. In a rolling restart, the next node may
+// be stopped once all checks pass.
+func (n *Node) Ready() []Check { return n.parts.readiness.ready() }
+
+// Serving returns an error if the node is cut off, draining or stopping, so that clients with
+// long-lived requests should move. Unlike Ready it is cheap, and ignores faults that do not keep the
+// node from routing requests, such as a lagging replica.
+func (n *Node) Serving() error { return n.parts.readiness.serving() }
+
+// Live reports whether the process is free of deadlock, by taking the replica set's lock within a second.
+func (n *Node) Live() []Check { return n.parts.readiness.live(n.ctx) }
+
+// HasLostReplica reports whether a replica on this node is corrupt, or has been replaced with an empty replica that its
+// partition cannot fill. A single node then needs a backup.
+func (n *Node) HasLostReplica() bool { return n.parts.readiness.hasLostReplica() }
+
+// SetHostReplaced sets or clears the warning that a proxy in front of this node replaces the Host header.
+func (n *Node) SetHostReplaced(replaced bool) { n.parts.warnings.hostReplaced.Store(replaced) }
 
 // BeginShutdown fails the readiness check, transfers all leadership away and declines more. The node
 // still routes requests. It may be called more than once.
-func (n *Node) BeginShutdown() { n.leadership.Drain() }
+func (n *Node) BeginShutdown() { n.parts.Leadership.Drain() }
 
 // Close calls BeginShutdown and stops the node. Requests in flight may fail.
 func (n *Node) Close() error {
 	n.BeginShutdown()
-	n.saveTermsNow()
-	n.saveClock()
+	n.parts.imageMonitor.saveTermsNow(n.ctx)
+	n.parts.clockMonitor.save(n.ctx)
 	n.stop()
 	return nil
 }
 
 // stop stops whatever start has started. Since start may have failed at any point, any component may be nil.
 func (n *Node) stop() {
+	p := n.parts
+
 	// End all work first. Closing the groups and the connections fails the calls that goroutines are blocked in.
 	n.cancel()
-	if n.replicas != nil {
-		n.replicas.Close()
+	if p.Replicas != nil {
+		p.Replicas.Close()
 	}
-	if n.meta != nil {
-		n.meta.Close()
+	if p.Meta != nil {
+		p.Meta.Close()
 	}
-	if n.link != nil {
-		n.link.Close()
-		n.router.Wait()
+	if p.Link != nil {
+		p.Link.Close()
+		p.Router.Wait()
 	}
 
 	// Then wait for the goroutines, so that none uses the data directory after Close has returned.
 	n.running.Wait()
-	n.tasks.Wait()
-	if n.blobs != nil {
-		n.blobs.Wait()
+	p.tasks.Wait()
+	if p.Blobs != nil {
+		p.Blobs.Wait()
 	}
-	if n.leadership != nil {
-		n.leadership.Wait()
+	if p.Leadership != nil {
+		p.Leadership.Wait()
 	}
 }
 
-// Internals are the parts of a node that simulations inspect and disturb.
+// Internals let a simulation inspect and disturb a node.
 type Internals struct {
-	Config      Config
-	Identity    *identity.Identity
-	Clock       *clock.Clock
-	Link        *transport.Link
-	Book        *identity.AddressBook
-	Router      *rpc.Router
-	Scheduler   *admission.Scheduler
-	Meta        *meta.Group
-	Replicas    *replica.Set
-	Client      *replica.Client
-	Manager     *replica.Manager
-	Leadership  *replica.Leadership
-	Engine      engine.Engine
-	Hooks       engine.Hooks
-	Membership  *membership.Service
-	Heartbeats  *heartbeat.Sender
-	Coordinator *coordinator.Coordinator
-
+	*Parts
 	Cancel func() // interrupts the background work, without waiting for it
 	Stop   func() // stops the node as a crash does, without transferring leadership
 }
 
-// Internals is for tests only.
-func (n *Node) Internals() Internals {
-	return Internals{
-		Config:      n.conf,
-		Identity:    n.id,
-		Clock:       n.clock,
-		Link:        n.link,
-		Book:        n.addressBook,
-		Router:      n.router,
-		Scheduler:   n.scheduler,
-		Meta:        n.meta,
-		Replicas:    n.replicas,
-		Client:      n.client,
-		Manager:     n.manager,
-		Leadership:  n.leadership,
-		Engine:      n.engine,
-		Hooks:       n.hooks,
-		Membership:  n.membership,
-		Heartbeats:  n.heartbeats,
-		Coordinator: n.coordinator,
-		Cancel:      n.cancel,
-		Stop:        n.stop,
-	}
-}
+// InternalsOf is for tests. It is a function so that the linker drops it: an exported method would stay in the program.
+func InternalsOf(n *Node) Internals { return Internals{n.parts, n.cancel, n.stop} }

@@ -3,68 +3,61 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
+	"cairn/cluster/admin"
 	"cairn/cluster/condition"
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/oldimage"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
+	"cairn/store"
 )
 
 // oldImageWarningTime is how long a process warns that it was started from an old image.
 const oldImageWarningTime = 24 * time.Hour
 
-// checkDirectory looks for the two ways in which a copy of a data directory breaks Raft: a second process votes under
-// the same name, or the copy has forgotten votes and entries. It must return before any replica is opened.
-func (n *Node) checkDirectory() error {
-	// Both checks wait for peers that are down, so they ask at the same time.
-	asked := make(chan oldimage.Evidence, 1)
-	n.running.Go(func() { asked <- n.images.Ask(n.ctx) })
-	if err := n.membership.CheckNotRunning(n.ctx); err != nil {
-		return err
-	}
-	if err := n.images.Check(<-asked); err != nil {
-		return fmt.Errorf("check whether the data directory is an old image: %w", err)
-	}
+// imageMonitor saves what the next start needs to recognize an old image of the data directory. It also reports the
+// consequences of an old image, on this node or another; see package oldimage.
+type imageMonitor struct {
+	dir      *store.Dir
+	clock    *clock.Clock
+	meta     *meta.Group
+	replicas *replica.Set
+	admin    *admin.Service
+	checker  *oldimage.Checker
+	terms    *oldimage.TermFile
 
-	if n.id.OldImage {
-		n.oldImageAt = time.Now()
-		n.conf.Waiting("the data directory is an old image; waiting for a quorum of the other nodes, " +
-			"so start any that are down")
-	}
-	return nil
+	foundAt  time.Time                  // when this process found its directory to be an old image; otherwise zero
+	diverged atomic.Pointer[divergence] // see reportLosses
 }
 
 // saveTerms keeps the term file and the uptime file up to date, until ctx ends.
-func (n *Node) saveTerms(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-n.clock.Tick(oldimage.SaveInterval):
-			n.saveTermsNow()
-			n.images.Tick()
-		}
+func (m *imageMonitor) saveTerms(ctx context.Context) {
+	for m.clock.AwaitTick(ctx, oldimage.SaveInterval) {
+		m.saveTermsNow(ctx)
+		m.checker.Tick()
 	}
 }
 
-func (n *Node) saveTermsNow() {
+func (m *imageMonitor) saveTermsNow(ctx context.Context) {
 	// Stopping empties the set of replicas, which must not empty the file.
-	if groups := n.replicas.Groups(); n.ctx.Err() == nil {
-		n.terms.Save(groups)
+	if groups := m.replicas.Groups(); ctx.Err() == nil {
+		m.terms.Save(groups)
 	}
 }
 
-// oldImageWarnings reports that this node was started from an old image, or has writes that another node's image lost.
-func (n *Node) oldImageWarnings() (warnings []condition.Warning) {
-	if !n.oldImageAt.IsZero() && time.Since(n.oldImageAt) < oldImageWarningTime {
+// warnings reports that this node was started from an old image, or has writes that another node's image lost.
+func (m *imageMonitor) warnings() (warnings []condition.Warning) {
+	if !m.foundAt.IsZero() && time.Since(m.foundAt) < oldImageWarningTime {
 		warnings = append(warnings, condition.OldImage.Warn(
 			"The node was started from an older copy of its data directory, or its disk has lost writes."))
 	}
-	if lost := n.diverged.Load(); lost != nil && len(lost.groups) > 0 {
+	if lost := m.diverged.Load(); lost != nil && len(lost.groups) > 0 {
 		warnings = append(warnings, condition.WritesLost.Warn(
 			"The cluster has continued without writes that this node had in %s. Another node had "+
 				"forgotten them, as after a start from an old disk image. This node's state with those writes is in "+
@@ -79,59 +72,57 @@ type divergence struct {
 	hunts  string // a sentence that names the affected hunts
 }
 
-// reportLosses keeps n.diverged up to date, until ctx ends.
-func (n *Node) reportLosses(ctx context.Context) {
+// reportLosses keeps m.diverged up to date, until ctx ends.
+func (m *imageMonitor) reportLosses(ctx context.Context) {
 	for {
-		found := divergence{groups: n.conf.Dir.Diverged()}
-		if len(found.groups) > 0 && n.meta.Synced() && n.clock.Settled() {
-			found.hunts = n.recordLosses(ctx, found.groups)
+		found := divergence{groups: m.dir.Diverged()}
+		if len(found.groups) > 0 && m.meta.Synced() && m.clock.Settled() {
+			found.hunts = m.recordLosses(ctx, found.groups)
 		}
-		n.diverged.Store(&found)
+		m.diverged.Store(&found)
 
-		select {
-		case <-ctx.Done():
+		if !m.clock.AwaitTick(ctx, spaceInterval) {
 			return
-		case <-n.clock.Tick(spaceInterval):
 		}
 	}
 }
 
 // recordLosses records the loss of each diverged group once, and names the affected hunts.
-func (n *Node) recordLosses(ctx context.Context, groups []string) (hunts string) {
+func (m *imageMonitor) recordLosses(ctx context.Context, groups []string) (hunts string) {
 	var lost []fsm.Range
 	for _, name := range groups {
 		slots := fsm.Range{Last: fsm.Slots - 1} // the controller has the edits of all hunts
-		for _, row := range n.meta.State().Partitions() {
+		for _, row := range m.meta.State().Partitions() {
 			if replica.Name(row.ID) == name {
 				slots = row.Range
 			}
 		}
 		lost = append(lost, slots)
-		_ = n.conf.Dir.ReportDiverged(name, func() error { return n.recordLoss(ctx, slots) }) // or next time
+		_ = m.dir.ReportDiverged(name, func() error { return m.recordLoss(ctx, slots) }) // or next time
 	}
 
-	st := n.meta.State()
-	return condition.AffectedHunts(st.HuntsIn(lost, cmp.Or(st.LastLoss(), n.clock.Time())))
+	st := m.meta.State()
+	return condition.AffectedHunts(st.HuntsIn(lost, cmp.Or(st.LastLoss(), m.clock.Time())))
 }
 
 // recordLoss records a loss, and suspends the prizes of the hunts that it affects. A lost write may have awarded a
 // prize, which would otherwise be awarded a second time.
-func (n *Node) recordLoss(ctx context.Context, slots fsm.Range) error {
+func (m *imageMonitor) recordLoss(ctx context.Context, slots fsm.Range) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 
-	began := n.clock.Time()
-	if err := n.admin.RecordLoss(ctx, slots); err != nil {
+	began := m.clock.Time()
+	if err := m.admin.RecordLoss(ctx, slots); err != nil {
 		return err
 	}
 
-	st := n.meta.State()
+	st := m.meta.State()
 	for h := range st.HuntsAfter("") {
 		if !h.HasPrizes || st.LostAt(&h) < began {
 			continue
 		}
 		suspend := &catalog.AdvanceHunt{Hunt: fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}, Suspend: true}
-		if _, err := n.meta.Propose(ctx, suspend); err != nil && fsm.KindOf(err) != fsm.NotFound {
+		if _, err := m.meta.Propose(ctx, suspend); err != nil && fsm.KindOf(err) != fsm.NotFound {
 			return err
 		}
 	}

@@ -33,7 +33,7 @@ func (e *nodeEngine) ProposeAll(ctx context.Context, cmds []*partition.Command) 
 			results[i].Err = fsm.AsError(err)
 			continue
 		}
-		if err := e.checkSpace(id, cmd); err != nil {
+		if err := e.space.check(id, e.hooks, cmd); err != nil {
 			results[i].Err = err
 			continue
 		}

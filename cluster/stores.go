@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/backup"
 	"cairn/cluster/condition"
 	"cairn/cluster/delay"
+	"cairn/cluster/internal/blobs"
 	"cairn/cluster/internal/heartbeat"
 )
 
@@ -45,14 +46,22 @@ type ExternalStore struct {
 
 // storeMonitor checks one store periodically.
 type storeMonitor struct {
-	store ExternalStore
-	last  atomic.Pointer[heartbeat.Store]
+	store    ExternalStore
+	blobs    *blobs.Service
+	schedule backup.Schedule
+	last     atomic.Pointer[heartbeat.Store]
 }
 
-func newStoreMonitor(s ExternalStore) *storeMonitor {
-	m := &storeMonitor{store: s}
-	m.last.Store(&heartbeat.Store{Use: s.Use, URL: s.URL})
-	return m
+// storeMonitors has a monitor for each of Config.Stores.
+type storeMonitors []*storeMonitor
+
+func newStoreMonitors(stores []ExternalStore, files *blobs.Service, schedule backup.Schedule) (all storeMonitors) {
+	for _, s := range stores {
+		m := &storeMonitor{store: s, blobs: files, schedule: schedule}
+		m.last.Store(&heartbeat.Store{Use: s.Use, URL: s.URL})
+		all = append(all, m)
+	}
+	return all
 }
 
 // run checks the store until ctx ends, and logs each change of its health.
@@ -97,25 +106,26 @@ func (m *storeMonitor) interval(backups *backup.Service) time.Duration {
 	return storeCheckInterval
 }
 
-// storeResults returns the last result of each external store.
-func (n *Node) storeResults() (results []heartbeat.Store) {
-	for _, m := range n.stores {
+// results returns the last result of each external store.
+func (all storeMonitors) results() (results []heartbeat.Store) {
+	for _, m := range all {
 		// The periodic check only lists, which a store that is full or read-only still allows.
 		result := *m.last.Load()
 		if result.Use == StoreMedia && result.Error == "" {
-			result.Error = n.blobs.StoreFailure()
+			result.Error = m.blobs.StoreFailure()
 		}
 		if result.Use == StoreBackups {
-			result.Settings = n.conf.Backups.Settings()
+			result.Settings = m.schedule.Settings()
 		}
 		results = append(results, result)
 	}
 	return results
 }
 
-// retentionWarnings names the stores in which deleted data remains.
-func (n *Node) retentionWarnings() (warnings []condition.Warning) {
-	for _, s := range n.conf.Stores {
+// warnings names the stores in which deleted data remains.
+func (all storeMonitors) warnings() (warnings []condition.Warning) {
+	for _, m := range all {
+		s := m.store
 		if s.Retention == nil {
 			continue
 		}

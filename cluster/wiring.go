@@ -2,15 +2,10 @@ package cluster
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"runtime"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"cairn/cluster/admin"
@@ -18,10 +13,13 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/backup"
 	"cairn/cluster/condition"
+	"cairn/cluster/engine"
 	"cairn/cluster/internal/blobs"
+	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/coordinator"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/history"
+	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/membership"
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/oldimage"
@@ -32,364 +30,471 @@ import (
 	"cairn/cluster/internal/transport"
 	"cairn/cluster/upgrade"
 	"cairn/fsm"
-	"cairn/fsm/audit"
-	"cairn/fsm/controller"
 )
 
-// build creates all components and registers their RPC handlers. It starts none of them. The comment on
-// [Node] has a graph of the result.
+// Parts are the components of a node. Each is given the parts that it needs, and none is given the Parts or the Node.
 //
-// Some components call each other in a cycle. The one that is created first then gets a closure, which
-// looks up the other in n when it is called.
-func (n *Node) build() error {
-	n.history = history.New(n.clock.Now)
-	n.terms = oldimage.OpenTermFile(n.conf.Dir)
-	n.foreign = membership.NewForeignPeers(n.log)
-	for _, s := range n.conf.Stores {
-		n.stores = append(n.stores, newStoreMonitor(s))
-	}
+// The data plane serves requests. An arrow is a call.
+//
+//	application (the game)
+//	  | engine.Engine
+//	  v
+//	nodeEngine --> admission.Scheduler            waits for a permit, or sheds the request
+//	  |
+//	  v
+//	replica.Client --> rpc.Router                 finds the partition's leader, and retries
+//	                     |      |
+//	        on this node |      | on another node
+//	                     |      v
+//	                     |    transport.Link <--> other nodes
+//	                     |      |        ^
+//	                     v      v        | Raft's messages
+//	                   replica.Set --> raftgroup --> store
+//	                     | engine.Hooks
+//	                     v
+//	                   application                prepares commands, evaluates queries
+//
+// The control plane decides where replicas run. An arrow is a flow of data, and the flow is a loop.
+//
+//	replica.Set --> heartbeat.Sender --> coordinator      acts only on the controller's leader
+//	  ^                                    |
+//	  |                                    v commands
+//	  |                                  meta.Group <---- admin, auth, membership, rotation, upgrade
+//	  |                                    |
+//	  |                                    v the partition table, on every node
+//	  +--- replica.Manager <---------------+              starts and drops the local replicas
+//	  +--- replica.Reconciler <------------+              changes the voters of the groups led here
+type Parts struct {
+	Config   Config
+	Clock    *clock.Clock
+	Identity *identity.Identity
+	log      *slog.Logger
+	started  time.Time
 
-	if err := n.buildDataPlane(); err != nil {
+	// Communication with other nodes.
+	Link    *transport.Link
+	Book    *identity.AddressBook // the members' addresses; also the allow-list of the node port
+	Certs   *rotation.Certificates
+	Router  *rpc.Router
+	foreign *membership.ForeignPeers
+
+	// The Raft groups on this node.
+	Meta       *meta.Group  // the controller
+	Replicas   *replica.Set // the partitions
+	Manager    *replica.Manager
+	Leadership *replica.Leadership
+	Images     *oldimage.Checker
+	terms      *oldimage.TermFile
+	purger     *logPurger
+	sync       *controllerSync
+
+	// The path of a request.
+	Engine    engine.Engine
+	Hooks     engine.Hooks
+	Scheduler *admission.Scheduler
+	Turns     *admission.Turns
+	Client    *replica.Client
+	Blobs     *blobs.Service
+	metadata  *metadata
+	space     *spaceGuard
+	tasks     *engine.Tasks // the application's goroutines
+
+	// The control plane.
+	Auth        *auth.Service
+	Rotation    *rotation.Service
+	Membership  *membership.Service
+	Heartbeats  *heartbeat.Sender
+	Coordinator *coordinator.Coordinator
+	Admin       *admin.Service
+	Backups     *backup.Service
+	Upgrades    *upgrade.Service
+	Exchange    *Exchange
+
+	// Observations for readiness checks, warnings and metrics.
+	History      *history.Recorder
+	clockMonitor *clockMonitor
+	logTimes     *logTimeMonitor
+	imageMonitor *imageMonitor
+	disk         *diskMonitor
+	stores       storeMonitors
+	readiness    *readiness
+	warnings     *warningCollector
+}
+
+// newParts returns the parts that exist before the node has an identity. The application's tasks end with ctx.
+func newParts(ctx context.Context, conf Config) *Parts {
+	return &Parts{
+		Config:  conf,
+		Clock:   clock.New(conf.Now, conf.Phase),
+		log:     conf.Logger,
+		started: time.Now(),
+		tasks:   engine.NewTasks(ctx),
+	}
+}
+
+// build creates the other parts and registers their RPC handlers. It needs Book and Identity, and starts nothing.
+//
+// Each part is created after those that it needs. The node port and the Raft groups also call the parts above them,
+// and get those callbacks when they are started: see linkHandlers, metaHooks and replicaHooks.
+func (p *Parts) build(ctx context.Context) error {
+	if err := p.buildDataPlane(ctx); err != nil {
 		return err
 	}
-	n.buildControlPlane()
-	n.exchange = newExchange(n.router, n.addressBook)
-	n.images = oldimage.NewChecker(oldimage.Config{
-		Dir:      n.conf.Dir,
-		Identity: n.id,
-		Book:     n.addressBook,
-		Link:     n.link,
-		Router:   n.router,
-		Meta:     n.meta,
-		Replicas: n.replicas,
-		Log:      n.log,
-	})
-
-	n.scheduler = admission.NewScheduler(admission.Config{
-		Admitted: n.conf.Events.Admitted,
-		Rejected: n.conf.Events.Rejected,
-		Tenant:   func(id fsm.HuntID) string { return n.meta.State().Tenant(id) },
-	})
-	n.engine = &nodeEngine{
-		scheduler: n.scheduler,
-		turns:     n.turns,
-		client:    n.client,
-		replicas:  n.replicas,
-		metadata: &metadata{
-			Group:     n.meta,
-			version:   n.conf.Version,
-			clock:     n.clock,
-			confirmed: n.confirmedNow,
-			fullNodes: n.heartbeats.FullNodes,
-			rates:     func() []uint32 { return n.heartbeats.LastResponse().Rates },
-		},
-		keyring:   n.auth,
-		blobs:     n.blobs,
-		documents: n.blobs.Documents,
-		tasks:     n.tasks,
-		proposed:  n.noteAct,
-		log:       n.log,
-	}
-
-	// The application needs the engine to create its hooks, and the engine needs the hooks to serve requests.
-	n.hooks = n.conf.Attach(n.engine)
-	n.engine.hooks = n.hooks
+	p.buildControlPlane()
+	p.buildMonitors()
+	p.buildMaintenance(ctx)
+	p.buildEngine()
+	p.buildWarnings()
 	return nil
 }
 
-// buildTransport creates the node port. It precedes the components that it delivers messages to.
-func (n *Node) buildTransport() (err error) {
-	n.certs = rotation.NewCertificates(n.id, n.clock, n.addressBook.Allows, n.log)
+// buildDataPlane creates the node port, the router, the controller group, and the partitions' replica set
+// with the components that operate on it.
+func (p *Parts) buildDataPlane(ctx context.Context) (err error) {
+	names := &memberNames{}
+	p.log = slog.New(namingHandler{p.log.Handler(), names.of}).With("node", p.Config.Name)
 
-	events := transportEvents(n.log, func(node fsm.NodeID) { n.leadership.Disconnected(node) })
-	events.ForeignCaller = n.foreign.CalledBy
-
-	n.link, err = n.certs.NewLink(transport.Config{
-		Listener:   n.conf.Listener,
-		Dial:       n.conf.Dial,
-		Resolve:    n.addressBook.Resolve,
+	p.foreign = membership.NewForeignPeers(p.log)
+	events := transportEvents(p.log)
+	events.ForeignCaller = p.foreign.CalledBy
+	p.Certs = rotation.NewCertificates(p.Identity, p.Clock, p.Book.Allows, p.log)
+	p.Link, err = p.Certs.NewLink(transport.Config{
+		Listener:   p.Config.Listener,
+		Dial:       p.Config.Dial,
+		Resolve:    p.Book.Resolve,
 		ProbeKinds: []uint8{uint8(rpc.IDPing)},
-		Handle: func(ctx context.Context, from fsm.NodeID, method uint8, group uint32, body []byte) ([]byte, error) {
-			return n.router.Serve(ctx, from, method, group, body)
-		},
-		HandleStream: func(from fsm.NodeID, kind uint8, group uint32, c net.Conn) {
-			if id := rpc.ID(kind); id == rpc.IDBackup || id == rpc.IDBackupPartition {
-				n.backups.ServeStream(id, group, c)
-			} else {
-				n.replicas.ServeStream(from, kind, group, c)
-			}
-		},
-		Join: func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error) {
-			return n.membership.HandleJoin(ctx, remote, pub, req)
-		},
-		Secret: transport.SecretServer{
-			Secret: n.conf.Secret,
-			Handle: func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error) {
-				return n.membership.HandleSecret(ctx, remote, pub, req)
-			},
-		},
-		Reject: func(id fsm.NodeID) error { return n.membership.RejectPeer(id) },
-		Member: n.addressBook.Allows,
-		Events: events,
+		Member:     p.Book.Allows,
+		Events:     events,
 	})
 	if err != nil {
 		return fmt.Errorf("open the node port: %w", err)
 	}
-	return nil
-}
-
-// buildDataPlane creates the transport, the router, the controller group, and the partitions' replica set
-// with the components that operate on it.
-func (n *Node) buildDataPlane() (err error) {
-	if err := n.buildTransport(); err != nil {
-		return err
-	}
 
 	// The router looks up leaders in the replica set, which in turn needs the router. So the locator is
 	// completed below.
-	locator := &replica.Locator{Members: n.addressBook}
-	n.router = rpc.NewRouter(n.ctx, rpc.Config{
-		Self:         n.id.Node,
-		Link:         n.link,
+	locator := &replica.Locator{Members: p.Book}
+	p.Router = rpc.NewRouter(ctx, rpc.Config{
+		Self:         p.Identity.Node,
+		Link:         p.Link,
 		Locator:      locator,
-		Member:       n.addressBook.Allows,
-		Logger:       n.log,
-		Forwarded:    n.conf.Events.Forwarded,
-		Unresponsive: n.conf.Events.Unresponsive,
+		Member:       p.Book.Allows,
+		Logger:       p.log,
+		Forwarded:    p.Config.Events.Forwarded,
+		Unresponsive: p.Config.Events.Unresponsive,
 	})
 
-	n.meta = meta.New(n.ctx, meta.Config{
-		Dir:      n.conf.Dir,
-		Identity: n.id,
-		Router:   n.router,
-		Raft:     n.raftConfig(meta.Name),
-		Restart:  n.conf.Restart,
-		Applied:  n.history.NoteEntry,
-		Proposed: n.noteAct,
-		Replicate: func(ctx context.Context, from fsm.NodeID, cmd controller.Command, propose func() error) error {
-			return n.blobs.Documents.Replicate(ctx, from, cmd, propose)
-		},
-	})
-	n.turns = admission.NewTurns(runtime.GOMAXPROCS(0), n.conf.Events.AwaitedTurn)
-	n.replicas, err = replica.NewSet(n.ctx, replica.Config{
-		Turns:     n.turns,
-		Dir:       n.conf.Dir,
-		Identity:  n.id,
-		Clock:     n.clock,
-		Router:    n.router,
-		Meta:      n.meta,
-		Raft:      n.raftConfig,
-		Tracer:    n.conf.Tracer,
-		Logger:    n.log,
-		Fatal:     n.conf.Fatal,
-		Committed: n.conf.Events.Committed,
-		Rejected:  n.conf.Events.Rejected,
+	// All Raft groups share these; see raftConfig.
+	p.History = history.New(p.Clock.Now)
+	p.terms = oldimage.OpenTermFile(p.Config.Dir)
+	p.purger = &logPurger{
+		dir:       p.Config.Dir,
+		clock:     p.Clock,
+		log:       p.log,
+		delay:     p.Config.PurgeDelay,
+		started:   p.started,
+		restarted: !p.Identity.Bootstrapping,
+	}
 
-		OutOfSpace: n.outOfSpaceNow,
+	p.Meta = meta.New(ctx, meta.Config{
+		Dir:      p.Config.Dir,
+		Identity: p.Identity,
+		Router:   p.Router,
+		Raft:     p.raftConfig(meta.Name),
+		Restart:  p.Config.Restart,
+		Applied:  p.History.NoteEntry,
+	})
+	names.meta = p.Meta
+
+	p.Turns = admission.NewTurns(runtime.GOMAXPROCS(0), p.Config.Events.AwaitedTurn)
+	p.Replicas, err = replica.NewSet(ctx, replica.Config{
+		Turns:     p.Turns,
+		Dir:       p.Config.Dir,
+		Identity:  p.Identity,
+		Clock:     p.Clock,
+		Router:    p.Router,
+		Meta:      p.Meta,
+		Raft:      p.raftConfig,
+		Tracer:    p.Config.Tracer,
+		Logger:    p.log,
+		Fatal:     p.Config.Fatal,
+		Committed: p.Config.Events.Committed,
+		Rejected:  p.Config.Events.Rejected,
 	})
 	if err != nil {
 		return err
 	}
-	locator.Set = n.replicas
+	locator.Set = p.Replicas
 
-	n.client = replica.NewClient(n.replicas)
-	n.leadership = replica.NewLeadership(n.replicas)
-	lostPartitions := func() []fsm.PartitionID { return n.heartbeats.LastResponse().Lost }
-	n.manager = replica.NewManager(n.replicas, lostPartitions)
-
-	n.blobs, err = blobs.New(n.ctx, blobs.Config{
-		Dir:      n.conf.Dir,
-		Cluster:  n.id.Cluster,
-		Router:   n.router,
-		Meta:     n.meta,
-		Replicas: n.replicas,
-		Clock:    n.clock,
-		Log:      n.log,
-		Objects:  n.conf.Objects,
+	p.Client = replica.NewClient(p.Replicas)
+	p.Leadership = replica.NewLeadership(p.Replicas)
+	p.Images = oldimage.NewChecker(oldimage.Config{
+		Dir:      p.Config.Dir,
+		Identity: p.Identity,
+		Book:     p.Book,
+		Link:     p.Link,
+		Router:   p.Router,
+		Meta:     p.Meta,
+		Replicas: p.Replicas,
+		Log:      p.log,
 	})
-	n.replicas.Files = n.blobs
+	p.Blobs, err = blobs.New(ctx, blobs.Config{
+		Dir:      p.Config.Dir,
+		Cluster:  p.Identity.Cluster,
+		Router:   p.Router,
+		Meta:     p.Meta,
+		Replicas: p.Replicas,
+		Clock:    p.Clock,
+		Log:      p.log,
+		Objects:  p.Config.Objects,
+	})
 	return err
 }
 
 // buildControlPlane creates the components that run on top of the controller group and the replicas.
-func (n *Node) buildControlPlane() {
-	// Who belongs to the cluster, and who may use it.
-	n.auth = auth.New(n.id, n.meta, n.clock, n.log)
-	n.membership = membership.New(n.membershipConfig(), membership.Components{
-		Identity:       n.id,
-		Link:           n.link,
-		Router:         n.router,
-		Meta:           n.meta,
-		Auth:           n.auth,
-		Foreign:        n.foreign,
-		CheckRemovable: func(ctx context.Context, id fsm.NodeID) error { return n.admin.CheckRemovable(ctx, id) },
-	})
-	n.rotation = rotation.New(n.certs, n.meta, n.router)
-
+func (p *Parts) buildControlPlane() {
 	// Failure detection and placement, both automatic and on an operator's request.
-	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
-		Meta:          n.meta,
-		Router:        n.router,
-		Clock:         n.clock,
-		Dir:           n.conf.Dir,
-		Source:        n.replicas,
-		History:       n.history,
-		CPU:           n.conf.CPU,
-		CPUQuota:      n.conf.CPUQuota,
-		Bar:           n.leadership.Bar,
-		Stores:        n.storeResults,
-		Warnings:      n.warnings,
-		Uptime:        func() heartbeat.Uptime { return n.images.Uptime() },
-		SawUptimes:    func(seen map[fsm.NodeID]heartbeat.Uptime) { n.images.SawUptimes(seen) },
-		WantReplicas:  n.conf.Replicas,
-		MinPartitions: n.conf.Partitions,
-		MaxPartitions: n.conf.MaxPartitions,
-		Advertise:     n.conf.Advertise,
-		Log:           n.log,
+	p.stores = newStoreMonitors(p.Config.Stores, p.Blobs, p.Config.Backups)
+	p.Heartbeats = heartbeat.NewSender(heartbeat.Config{
+		Meta:          p.Meta,
+		Router:        p.Router,
+		Clock:         p.Clock,
+		Dir:           p.Config.Dir,
+		Source:        p.Replicas,
+		History:       p.History,
+		CPU:           p.Config.CPU,
+		CPUQuota:      p.Config.CPUQuota,
+		Bar:           p.Leadership.Bar,
+		Stores:        p.stores.results,
+		Uptime:        p.Images.Uptime,
+		SawUptimes:    p.Images.SawUptimes,
+		WantReplicas:  p.Config.Replicas,
+		MinPartitions: p.Config.Partitions,
+		MaxPartitions: p.Config.MaxPartitions,
+		Advertise:     p.Config.Advertise,
+		Log:           p.log,
 	})
-	poller := heartbeat.NewPoller(n.heartbeats, n.addressBook)
-	n.coordinator = coordinator.New(coordinator.Config{
-		Meta:          n.meta,
-		Router:        n.router,
-		Clock:         n.clock,
+	p.Manager = replica.NewManager(p.Replicas, func() []fsm.PartitionID { return p.Heartbeats.LastResponse().Lost })
+	poller := heartbeat.NewPoller(p.Heartbeats, p.Book)
+	p.Coordinator = coordinator.New(coordinator.Config{
+		Meta:          p.Meta,
+		Router:        p.Router,
+		Clock:         p.Clock,
 		Poller:        poller,
-		Leadership:    n.leadership,
-		History:       n.history,
-		RaftHeartbeat: n.conf.Timing.Heartbeat,
-		ReassignAfter: n.conf.ReassignAfter,
-		Reassigned:    n.conf.Events.Reassigned,
-		Split:         n.client.Split,
-		DidSplit:      n.conf.Events.Split,
-		Log:           n.log,
+		Leadership:    p.Leadership,
+		History:       p.History,
+		RaftHeartbeat: p.Config.Timing.Heartbeat,
+		ReassignAfter: p.Config.ReassignAfter,
+		Reassigned:    p.Config.Events.Reassigned,
+		Split:         p.Client.Split,
+		DidSplit:      p.Config.Events.Split,
+		Log:           p.log,
 	})
-	n.admin = admin.New(admin.Config{
-		Meta:     n.meta,
-		Router:   n.router,
-		Clock:    n.clock,
+	p.Admin = admin.New(admin.Config{
+		Meta:     p.Meta,
+		Router:   p.Router,
+		Clock:    p.Clock,
 		Poller:   poller,
-		History:  n.history,
-		Replicas: n.replicas,
-		Diverged: n.conf.Events.Diverged,
-		Split:    n.client.Split,
-		DidSplit: n.conf.Events.Split,
-		Log:      n.log,
+		History:  p.History,
+		Replicas: p.Replicas,
+		Diverged: p.Config.Events.Diverged,
+		Split:    p.Client.Split,
+		DidSplit: p.Config.Events.Split,
+		Log:      p.log,
 	})
 
-	// Maintenance of the cluster as a whole.
-	n.backups = backup.New(n.ctx, backup.Config{
-		Dir:      n.conf.Dir,
-		Link:     n.link,
-		Router:   n.router,
-		Meta:     n.meta,
-		Replicas: n.replicas,
-		Blobs:    n.blobs,
-		Clock:    n.clock,
-		Auth:     n.auth,
-		Version:  n.conf.Version,
-		Schedule: n.conf.Backups,
-		Log:      n.log,
+	// Who belongs to the cluster, and who may use it.
+	p.Auth = auth.New(p.Identity, p.Meta, p.Clock, p.log)
+	p.Membership = membership.New(p.membershipConfig(), membership.Components{
+		Identity:       p.Identity,
+		Link:           p.Link,
+		Router:         p.Router,
+		Meta:           p.Meta,
+		Auth:           p.Auth,
+		Foreign:        p.foreign,
+		CheckRemovable: p.Admin.CheckRemovable,
+	})
+	p.Rotation = rotation.New(p.Certs, p.Meta, p.Router)
+	p.Exchange = newExchange(p.Router, p.Book)
+}
 
-		ConfirmedNow: n.confirmedNow,
+// buildMonitors creates the parts that observe the node's clock, disk and health.
+func (p *Parts) buildMonitors() {
+	dir := p.Config.Dir
+	p.clockMonitor = &clockMonitor{clock: p.Clock, meta: p.Meta, dir: dir, log: p.log, started: p.started}
+	p.logTimes = &logTimeMonitor{replicas: p.Replicas, log: p.log}
+	p.disk = &diskMonitor{dir: dir, clock: p.Clock, log: p.log, lostFiles: p.Config.LostFiles}
+	p.space = &spaceGuard{self: p.Identity.Node, dir: dir, meta: p.Meta, heartbeats: p.Heartbeats}
+	p.imageMonitor = &imageMonitor{
+		dir:      dir,
+		clock:    p.Clock,
+		meta:     p.Meta,
+		replicas: p.Replicas,
+		admin:    p.Admin,
+		checker:  p.Images,
+		terms:    p.terms,
+	}
+	p.readiness = &readiness{
+		self:       p.Identity.Node,
+		advertise:  p.Config.Advertise,
+		clock:      p.Clock,
+		router:     p.Router,
+		meta:       p.Meta,
+		replicas:   p.Replicas,
+		manager:    p.Manager,
+		leadership: p.Leadership,
+		membership: p.Membership,
+		heartbeats: p.Heartbeats,
+		disk:       p.disk,
+		logTimes:   p.logTimes,
+	}
+}
+
+// buildMaintenance creates the parts that take backups, finalize upgrades and follow the controller.
+func (p *Parts) buildMaintenance(ctx context.Context) {
+	p.Backups = backup.New(ctx, backup.Config{
+		Dir:      p.Config.Dir,
+		Link:     p.Link,
+		Router:   p.Router,
+		Meta:     p.Meta,
+		Replicas: p.Replicas,
+		Blobs:    p.Blobs,
+		Clock:    p.Clock,
+		Auth:     p.Auth,
+		Version:  p.Config.Version,
+		Schedule: p.Config.Backups,
+		Log:      p.log,
+
+		ConfirmedNow: p.clockMonitor.confirmedNow,
 		HasLostData: func() bool {
-			return n.HasLostReplica() || len(n.blobs.Lost(1)) > 0 || len(n.replicas.QuarantinedHunts()) > 0
+			return p.readiness.hasLostReplica() || len(p.Blobs.Lost(1)) > 0 || len(p.Replicas.QuarantinedHunts()) > 0
 		},
 	})
-	n.upgrades = upgrade.New(n.router, upgrade.Config{
-		Controller: n.meta,
-		Leads:      func() bool { return n.meta.Raft().Leads() && n.meta.Synced() },
-		Backup:     n.backups.SaveForUpgrade,
-		Dir:        n.conf.Dir,
-		Clock:      n.clock,
-		Version:    n.conf.Version,
-		Log:        n.log,
+	p.Upgrades = upgrade.New(p.Router, upgrade.Config{
+		Controller: p.Meta,
+		Leads:      func() bool { return p.Meta.Raft().Leads() && p.Meta.Synced() },
+		Backup:     p.Backups.SaveForUpgrade,
+		Dir:        p.Config.Dir,
+		Clock:      p.Clock,
+		Version:    p.Config.Version,
+		Log:        p.log,
 	})
+	p.sync = &controllerSync{
+		conf:       p.Config,
+		clock:      p.Clock,
+		meta:       p.Meta,
+		replicas:   p.Replicas,
+		manager:    p.Manager,
+		leadership: p.Leadership,
+		membership: p.Membership,
+		log:        p.log,
+	}
 }
 
-// maxLostWarnings limits the lost documents, and the lost state files, that a heartbeat names.
-const maxLostWarnings = 8
-
-// certificateMargin is far less than the 29 days that a certificate has left when it is renewed.
-const certificateMargin = 14 * 24 * time.Hour
-
-// warnings returns the problems that only this node can observe.
-func (n *Node) warnings() []condition.Warning {
-	warnings := append(n.clockWarnings(), n.logTimes.warnings()...)
-	warnings = append(warnings, n.foreign.Warnings()...)
-	warnings = append(warnings, n.backups.Warnings()...)
-	warnings = append(warnings, n.replicas.Warnings()...)
-	warnings = append(warnings, n.oldImageWarnings()...)
-	warnings = append(warnings, n.admin.Warnings()...)
-	for _, w := range n.hooks.FailingWebhooks() {
-		warnings = append(warnings, condition.WebhookFailing.WarnOfHunt(w.Hunt, "%s", w.Description))
+// buildEngine creates the engine, and attaches the application to it.
+func (p *Parts) buildEngine() {
+	p.Scheduler = admission.NewScheduler(admission.Config{
+		Admitted: p.Config.Events.Admitted,
+		Rejected: p.Config.Events.Rejected,
+		Tenant:   func(id fsm.HuntID) string { return p.Meta.State().Tenant(id) },
+	})
+	p.metadata = &metadata{
+		Group:      p.Meta,
+		version:    p.Config.Version,
+		clock:      p.Clock,
+		confirmed:  p.clockMonitor.confirmedNow,
+		heartbeats: p.Heartbeats,
+		space:      p.space,
 	}
-	warnings = append(warnings, n.retentionWarnings()...)
-	if n.conf.Warnings != nil {
-		warnings = append(warnings, n.conf.Warnings()...)
-	}
-	add := func(w condition.Warning) { warnings = append(warnings, w) }
-
-	for _, id := range n.replicas.QuarantinedHunts() {
-		add(condition.HuntQuarantined.WarnOfHunt(id, "Hunt %s (%s in metrics) is quarantined, because it has met a "+
-			"bug in Cairn. Its data is kept, and none is erased.", id, n.MetricLabel(string(id))))
-	}
-	for _, f := range n.blobs.Lost(maxLostWarnings) {
-		add(lostFileWarning(f))
-	}
-	if id := n.hooks.OverdueHunt(); id != "" {
-		add(condition.ErasureOverdue.WarnOfHunt(id,
-			"Data of hunt %s, and maybe of others, is overdue for erasure.", id))
+	e := &nodeEngine{
+		scheduler: p.Scheduler,
+		turns:     p.Turns,
+		client:    p.Client,
+		replicas:  p.Replicas,
+		metadata:  p.metadata,
+		space:     p.space,
+		keyring:   p.Auth,
+		blobs:     p.Blobs,
+		documents: documents{p.Blobs.Documents, p.space},
+		tasks:     p.tasks,
+		proposed:  p.Backups.NoteAct,
+		log:       p.log,
 	}
 
-	if backlog := n.blobs.Documents.Backlog(); backlog > 0 {
-		add(condition.CopyingDocuments.Warn("%d hunt files are still to be copied to this node.", backlog))
-	}
-	if missing := n.blobs.Stats().Missing; missing > 0 {
-		add(condition.MediaMissing.Warn("This node cannot fetch %d uploaded files.", missing))
-	}
-	if n.blobs.StoreSlow() {
-		add(condition.StoreSlow.Warn(
-			"The store for media is slow: an upload or a download has recently waited more than 10 seconds for it."))
-	}
-	if n.hooks.LacksMemory() {
-		add(condition.MemoryLow.Warn("The hunts in play need more memory than there is."))
-	}
-	if n.heartbeats.ClockOff() {
-		add(condition.ClockOff.Warn("The clock differs from that of the controller's leader by more than 100 ms."))
-	}
-	if n.certs.Expires().Sub(n.clock.Now()) < certificateMargin {
-		add(condition.NodeCertificateExpiring.Warn("The certificate of the cluster port expires within 14 days."))
-	}
-	if n.quarantined.Load() {
-		add(condition.Quarantine.Warn("Erasure does not reach the personal data in quarantine/."))
-	}
-	if n.hostReplaced.Load() {
-		add(condition.HostReplaced.Warn(
-			"A proxy replaces the Host header, so the sockets of phones are rejected and they poll instead."))
-	}
-	return warnings
+	// The application needs the engine to create its hooks, and the engine needs the hooks to serve requests.
+	e.hooks = p.Config.Attach(e)
+	p.Engine, p.Hooks = e, e.hooks
 }
 
-func lostFileWarning(f blobs.HuntFile) condition.Warning {
-	lost, what := condition.HuntStateLost, "stored state"
-	if f.Document {
-		lost, what = condition.HuntDocumentLost, "hunt file"
+// buildWarnings collects the warnings of all other parts, for the heartbeats.
+func (p *Parts) buildWarnings() {
+	p.warnings = &warningCollector{
+		sources: []func() []condition.Warning{
+			p.clockMonitor.warnings,
+			p.logTimes.warnings,
+			p.foreign.Warnings,
+			p.Backups.Warnings,
+			p.Replicas.Warnings,
+			p.imageMonitor.warnings,
+			p.Admin.Warnings,
+		},
+		process:    p.Config.Warnings,
+		clock:      p.Clock,
+		auth:       p.Auth,
+		certs:      p.Certs,
+		replicas:   p.Replicas,
+		blobs:      p.Blobs,
+		heartbeats: p.Heartbeats,
+		hooks:      p.Hooks,
+		disk:       p.disk,
+		stores:     p.stores,
 	}
-	return lost.WarnOfHunt(f.Hunt.ID, "No running node has an intact copy of the %s of %s. Start any nodes that are "+
-		`down, or put it back with "cairn backup repair FILE", which loses no play.`, what, f.Hunt.ID)
+	p.Heartbeats.Warnings = p.warnings.all
 }
 
-// SetHostReplaced sets or clears the warning that a proxy in front of this node replaces the Host header.
-func (n *Node) SetHostReplaced(replaced bool) { n.hostReplaced.Store(replaced) }
+func (p *Parts) linkHandlers() transport.Handlers {
+	return transport.Handlers{
+		Handle: p.Router.Serve,
+		HandleStream: func(from fsm.NodeID, kind uint8, group uint32, c net.Conn) {
+			if id := rpc.ID(kind); id == rpc.IDBackup || id == rpc.IDBackupPartition {
+				p.Backups.ServeStream(id, group, c)
+			} else {
+				p.Replicas.ServeStream(from, kind, group, c)
+			}
+		},
+		Join:   p.Membership.HandleJoin,
+		Secret: transport.SecretServer{Secret: p.Config.Secret, Handle: p.Membership.HandleSecret},
+		Reject: p.Membership.RejectPeer,
+		Closed: p.Leadership.Disconnected,
+	}
+}
 
-func (n *Node) membershipConfig() membership.Config {
-	c := n.conf
+func (p *Parts) metaHooks() meta.Hooks {
+	return meta.Hooks{
+		Renew:      p.Membership.Renew,
+		CheckVoter: p.Images.CheckVoter,
+		Proposed:   p.Backups.NoteAct,
+		Replicate:  p.Blobs.Documents.Replicate,
+	}
+}
+
+func (p *Parts) replicaHooks() replica.Hooks {
+	return replica.Hooks{
+		Hooks:      p.Hooks,
+		Files:      p.Blobs,
+		OutOfSpace: p.space.partitionFullNow,
+		CheckVoter: p.Images.CheckVoter,
+	}
+}
+
+func (p *Parts) membershipConfig() membership.Config {
+	c := p.Config
 	shared, _ := c.Listener.(*transport.SharedListener) // see Open
 	return membership.Config{
 		Dir:               c.Dir,
-		Book:              n.addressBook,
-		Clock:             n.clock,
+		Book:              p.Book,
+		Clock:             p.Clock,
 		Dial:              c.Dial,
-		Log:               n.log,
+		Log:               p.log,
 		Name:              c.Name,
 		Zone:              c.Zone,
 		Advertise:         c.Advertise,
@@ -408,36 +513,35 @@ func (n *Node) membershipConfig() membership.Config {
 }
 
 // raftConfig returns the settings and callbacks that all Raft groups of the node share.
-func (n *Node) raftConfig(name string) raftgroup.Config {
+func (p *Parts) raftConfig(name string) raftgroup.Config {
 	return raftgroup.Config{
-		Link:       n.link,
+		Link:       p.Link,
 		Unsent:     transport.ErrUnsent,
-		Timing:     n.conf.Timing,
-		Trailing:   n.conf.Trailing,
-		Now:        n.clock.Now,
-		Phase:      n.conf.Phase,
-		Logger:     n.log,
-		Fatal:      n.conf.Fatal,
-		PurgeDelay: n.conf.PurgeDelay,
-		PurgeEarly: n.purgesEarly,
-		SavedTerms: n.terms.Terms,
-		CheckVoter: func(ctx context.Context, peer fsm.NodeID) error { return n.images.CheckVoter(ctx, peer) },
+		Timing:     p.Config.Timing,
+		Trailing:   p.Config.Trailing,
+		Now:        p.Clock.Now,
+		Phase:      p.Config.Phase,
+		Logger:     p.log,
+		Fatal:      p.Config.Fatal,
+		PurgeDelay: p.Config.PurgeDelay,
+		PurgeEarly: p.purger.purgesEarly,
+		SavedTerms: p.terms.Terms,
 		OnLeader: func(leads bool, term uint64) {
 			attrs := []any{"group", name, "leads", leads}
 			if leads {
 				attrs = append(attrs, "term", term)
 			}
-			n.log.Info("leadership changed", attrs...)
-			n.conf.Events.LeaderChanged(name, leads)
+			p.log.Info("leadership changed", attrs...)
+			p.Config.Events.LeaderChanged(name, leads)
 		},
 		OnElected: func(group uint32, transferred bool) {
-			n.history.NoteElection(electionEvent(group, transferred))
+			p.History.NoteElection(electionEvent(group, transferred))
 			if !transferred {
-				n.conf.Events.Elected(name)
+				p.Config.Events.Elected(name)
 			}
 		},
-		OnApplied:  n.conf.Events.Applied,
-		OnSnapshot: func(d time.Duration) { n.conf.Events.SnapshotTook(name, d) },
+		OnApplied:  p.Config.Events.Applied,
+		OnSnapshot: func(d time.Duration) { p.Config.Events.SnapshotTook(name, d) },
 	}
 }
 
@@ -452,65 +556,3 @@ func electionEvent(group uint32, transferred bool) history.Event {
 	}
 	return e
 }
-
-// rejectionLogInterval limits the logging of rejected connections, which any host can cause.
-const rejectionLogInterval = time.Second
-
-// unlistedGrace is how long a peer may be missing from the member list before that is worth a warning.
-const unlistedGrace = 10 * time.Second
-
-// transportEvents logs the transport's events and reports closed connections to disconnected.
-func transportEvents(log *slog.Logger, disconnected func(fsm.NodeID)) transport.EventListener {
-	// A node that has just joined often connects before this one has learned of it, and retries.
-	var unlistedSince sync.Map // from fsm.NodeID to time.Time; only the cluster's CA can add to these ids
-	justJoined := func(err error) bool {
-		var unlisted *membership.UnlistedError
-		if !errors.As(err, &unlisted) {
-			return false
-		}
-		since, _ := unlistedSince.LoadOrStore(unlisted.Peer, time.Now())
-		return time.Since(since.(time.Time)) < unlistedGrace
-	}
-
-	// At most one rejection is logged per rejectionLogInterval, with the number of those that were not.
-	var loggedAt, suppressed atomic.Int64 // loggedAt is in Unix nanoseconds
-	rejected := func(remote string, err error) {
-		level := slog.LevelWarn
-		if errors.Is(err, io.EOF) || justJoined(err) { // EOF is a port scan or a TCP health check
-			level = slog.LevelDebug
-		}
-		if !log.Enabled(context.Background(), level) {
-			return
-		}
-
-		last := loggedAt.Load()
-		now := time.Now().UnixNano()
-		tooSoon := now-last < int64(rejectionLogInterval)
-		if tooSoon || !loggedAt.CompareAndSwap(last, now) {
-			suppressed.Add(1)
-			return
-		}
-		log.Log(context.Background(), level, "connection rejected", "remote", remote, "err", err,
-			"suppressed", suppressed.Swap(0))
-	}
-
-	return transport.EventListener{
-		DialFailed: func(node fsm.NodeID, err error) {
-			log.Debug("member is unreachable", "member", node, "err", err)
-			// Unlike an outage, an incompatible release does not heal by itself, so it is logged as a warning.
-			if errors.Is(err, transport.ErrWireVersion) {
-				rejected(string(node), err)
-			}
-		},
-		Disconnected: func(node fsm.NodeID, err error) {
-			log.Info("connection to a member closed", "member", node, "err", err)
-			disconnected(node)
-		},
-		InboundClosed: disconnected,
-		Rejected:      rejected,
-		AcceptFailed:  func(err error) { log.Error("cannot accept connections on the node port", "err", err) },
-	}
-}
-
-// noteAct is for the components that are built before n.backups.
-func (n *Node) noteAct(act *audit.Act) { n.backups.NoteAct(act) }

@@ -25,7 +25,7 @@ func (n *Node) unloadNow(ctx context.Context, h HuntRef, meanwhile func()) error
 		})
 
 		if content != nil && r.Leads() && due > n.Clock.Time() {
-			return n.Replicas.Files.StoreState(ctx, r, h, file, content, func() error {
+			return n.Blobs.StoreState(ctx, r, h, file, content, func() error {
 				meanwhile()
 				return onlyErr(r.Propose(ctx, partition.Unload(h, file, due)))
 			})

@@ -37,16 +37,17 @@ func (a thief) listen(creds transport.Credentials, reached *int) (stop func()) {
 	l, err := transport.New(transport.Config{
 		Credentials: creds, Listener: a.net.listen("thief"),
 		Resolve: func(fsm.NodeID) (string, bool) { return "", false },
+	})
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	go l.Serve(transport.Handlers{
 		Handle: func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 			*reached++
 			return nil, nil
 		},
 		Join: func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) { *reached++; return nil, nil },
 	})
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	go l.Serve()
 	return l.Close
 }
 

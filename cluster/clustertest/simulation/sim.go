@@ -59,7 +59,7 @@ func openNode(ctx context.Context, conf cluster.Config, deliver func(cluster.Ini
 	if err != nil {
 		return nil, err
 	}
-	return &Node{n, n.Internals()}, nil
+	return &Node{n, cluster.InternalsOf(n)}, nil
 }
 
 // simNode is a node and the state that survives its crash.

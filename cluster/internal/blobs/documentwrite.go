@@ -75,7 +75,7 @@ func (d *Documents) charge(payer string, file catalog.File) error {
 	return nil
 }
 
-// Replicate implements meta.Config.Replicate, and runs on the controller's leader. If cmd names a new document, which
+// Replicate implements meta.Hooks.Replicate, and runs on the controller's leader. If cmd names a new document, which
 // the node from has staged, Replicate makes the document durable on a majority of the voters before it calls propose.
 // For any other command it calls propose at once.
 //

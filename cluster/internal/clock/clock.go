@@ -14,6 +14,7 @@
 package clock
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -171,6 +172,16 @@ func (c *Clock) Wall() time.Time { return c.wall() }
 // Tick fires at the next multiple of d since the process started. Periodic tasks that use it
 // share their wakeups.
 func (c *Clock) Tick(d time.Duration) <-chan time.Time { return time.After(Next(d, c.phase)) }
+
+// AwaitTick waits for Tick. It returns false if ctx ends first.
+func (c *Clock) AwaitTick(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-c.Tick(d):
+		return true
+	}
+}
 
 // Correct takes the result of a comparison with the members' clocks: the offset by which this node's wall clock is
 // ahead. A comparison that agrees with Now settles the clock at once. Any other result leaves the clock unsettled until

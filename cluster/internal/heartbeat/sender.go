@@ -35,9 +35,8 @@ type Config struct {
 	Source Source
 	// History supplies Message.History, and receives Response.History.
 	History *history.Recorder
-	// Stores and Warnings return the fields of a Message with the same names. They must not block.
-	Stores   func() []Store
-	Warnings func() []condition.Warning
+	// Stores returns Message.Stores. It must not block.
+	Stores func() []Store
 	// Uptime returns Message.Uptime, and SawUptimes receives Response.Uptimes. They must not block.
 	Uptime     func() Uptime
 	SawUptimes func(map[fsm.NodeID]Uptime)
@@ -58,6 +57,10 @@ type Config struct {
 // the node's clock from the responses, and keeps the latest response, which says what only that leader knows about the
 // cluster.
 type Sender struct {
+	// Warnings returns Message.Warnings, and must not block. Some of its sources need the Sender, so it is assigned
+	// after NewSender, and before the first heartbeat.
+	Warnings func() []condition.Warning
+
 	conf         Config
 	stall        stallMeter
 	last         atomic.Pointer[Message]      // nil before the first heartbeat
@@ -97,18 +100,8 @@ func (s *Sender) Run(ctx context.Context) {
 	wg.Go(func() { s.stall.run(ctx) })
 	wg.Go(func() { s.measureLinks(ctx) })
 
-	for s.wait(ctx) {
+	for s.conf.Clock.AwaitTick(ctx, Interval(s.conf.Meta.State())) {
 		s.Send(ctx)
-	}
-}
-
-// wait blocks until the next interval begins. It returns false if ctx ends first.
-func (s *Sender) wait(ctx context.Context) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-s.conf.Clock.Tick(Interval(s.conf.Meta.State())):
-		return true
 	}
 }
 
@@ -155,7 +148,7 @@ func (s *Sender) measure() *Message {
 	m.Free, _ = dir.Free() // 0 if unknown
 	m.Space = dir.Space()
 	m.Stores = s.conf.Stores()
-	m.Warnings = s.conf.Warnings()
+	m.Warnings = s.Warnings()
 	m.Uptime = s.conf.Uptime()
 	m.History = s.conf.History.Report()
 	m.MinPartitions = s.conf.MinPartitions

@@ -34,7 +34,7 @@ import (
 // Name names the controller group in logs, metrics and the data directory.
 const Name = "controller"
 
-// Config configures a Group. All fields but Proposed are required.
+// Config configures a Group. All fields are required.
 type Config struct {
 	Dir *store.Dir
 	// Identity is updated and saved when the replica is replaced.
@@ -47,8 +47,15 @@ type Config struct {
 	// Applied is called with each entry that changes the state, except for the old entries that a node reapplies
 	// or fetches when it starts. It must not block.
 	Applied func(index uint64, before, after *controller.State)
-	// Proposed, if it is set, is called after Propose has sent a command that carries an act for the audit log. It must
-	// not block.
+}
+
+// Hooks are the calls from a Group to the components that are built on it. All are required.
+type Hooks struct {
+	// Renew obtains a new incarnation from the other members.
+	Renew func(ctx context.Context, cause error) (incarnation uint64, err error)
+	// CheckVoter is that of raftgroup.Config.
+	CheckVoter func(ctx context.Context, peer fsm.NodeID) error
+	// Proposed is called after Propose has sent a command that carries an act for the audit log. It must not block.
 	Proposed func(*audit.Act)
 	// Replicate is called on the leader with each command. It copies the files that the command names from the node
 	// from to a majority of the voters. It then calls propose, and returns that error. After any other error, the
@@ -60,6 +67,7 @@ type Config struct {
 // must be. The methods that use the log need an open group. It is safe for concurrent use.
 type Group struct {
 	conf    Config
+	hooks   Hooks // set by Open
 	log     *slog.Logger
 	ctx     context.Context
 	machine *Machine
@@ -121,12 +129,11 @@ var (
 	errDiverged   = errors.New("the controller has continued without entries that this replica committed")
 )
 
-// Open opens the replica. If its data is corrupt, or obsolete as Identity.Renew records, Open calls renew to obtain a
-// new incarnation from the other members, and starts an empty replica. The old incarnation never votes again. Open
-// fails if an unsafe recovery from this directory was interrupted.
-func (g *Group) Open(
-	ctx context.Context, renew func(ctx context.Context, cause error) (incarnation uint64, err error),
-) error {
+// Open opens the replica. If its data is corrupt, or obsolete as Identity.Renew records, Open calls Hooks.Renew and
+// starts an empty replica. The old incarnation never votes again. Open fails if an unsafe recovery from this directory
+// was interrupted.
+func (g *Group) Open(ctx context.Context, hooks Hooks) error {
+	g.hooks = hooks
 	id := g.conf.Identity
 	dir := g.conf.Dir
 
@@ -143,7 +150,7 @@ func (g *Group) Open(
 	// replace starts over with an empty replica. The new name is saved before the old data is deleted, so that
 	// the old name is never used without its data.
 	replace := func(cause error) error {
-		incarnation, err := renew(ctx, cause)
+		incarnation, err := hooks.Renew(ctx, cause)
 		if err != nil {
 			return err
 		}
@@ -189,6 +196,7 @@ func (g *Group) Open(
 	conf.Logs = log
 	conf.Stable = log
 	conf.Snapshots = snaps
+	conf.CheckVoter = g.hooks.CheckVoter
 	conf.DeliverOnDemand = true
 	conf.ConfirmInterval = 10 * time.Millisecond // limits the leader's cost, however many nodes read
 	conf.OnSuperseded = g.Supersede

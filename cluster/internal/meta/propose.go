@@ -38,8 +38,8 @@ func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller
 	}
 
 	at, res, err := g.Commit(ctx, cmd)
-	if audited, ok := cmd.(*controller.Audited); ok && g.conf.Proposed != nil {
-		g.conf.Proposed(&audited.Act)
+	if audited, ok := cmd.(*controller.Audited); ok {
+		g.hooks.Proposed(&audited.Act)
 	}
 	if err != nil {
 		return res, err
@@ -188,7 +188,7 @@ func (g *Group) proposeEntry(ctx context.Context, from fsm.NodeID, entry []byte)
 
 	var index uint64
 	var out any
-	err = g.conf.Replicate(ctx, from, controller.Unwrap(cmd), func() (err error) {
+	err = g.hooks.Replicate(ctx, from, controller.Unwrap(cmd), func() (err error) {
 		index, out, err = g.raft.Propose(entry)
 		return err
 	})

@@ -42,7 +42,7 @@ type Replica struct {
 	loader   loader
 	loads    *atomic.Uint64 // see Set.HuntLoads
 
-	outOfSpace func(fsm.PartitionID) bool // see Config.OutOfSpace
+	outOfSpace func(fsm.PartitionID) bool // see Hooks.OutOfSpace
 
 	queuedSteps tenantSemaphores // see commitExpensive
 

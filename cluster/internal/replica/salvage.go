@@ -115,7 +115,7 @@ func (s *Set) salvage(row table.Partition) error {
 		readState: func(stub *partition.Stub) ([]byte, error) {
 			ctx, cancel := context.WithTimeout(s.ctx, unloadTimeout)
 			defer cancel()
-			return s.Files.ReadState(ctx, stub.Hunt, stub.File)
+			return s.hooks.Files.ReadState(ctx, stub.Hunt, stub.File)
 		},
 	}
 	conf := raftgroup.Config{Name: Name(p), Replica: row.Adopt, Machine: m}

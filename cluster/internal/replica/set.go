@@ -36,14 +36,22 @@ type Config struct {
 	Raft   func(name string) raftgroup.Config
 	Tracer trace.TracerProvider
 	Logger *slog.Logger
-	// OutOfSpace reports whether a partition's data must stop growing, because disks are full.
-	OutOfSpace func(fsm.PartitionID) bool
 	// Fatal ends the process.
 	Fatal func(error)
 	// Committed is called for each entry committed as the leader, with its number of commands and the queueing time of
 	// its oldest request. Rejected is called for each request that a queue drops.
 	Committed func(commands int, waited time.Duration)
 	Rejected  func(reason string)
+}
+
+// Hooks are the calls from a Set to the application, and to the components that are built on the Set. All are required.
+type Hooks struct {
+	engine.Hooks
+	Files StateFiles
+	// OutOfSpace reports whether a partition's data must stop growing, because disks are full. It must not block.
+	OutOfSpace func(fsm.PartitionID) bool
+	// CheckVoter is that of raftgroup.Config.
+	CheckVoter func(ctx context.Context, peer fsm.NodeID) error
 }
 
 // Limits are semaphores that keep background work from taking the disk, network and CPU from requests.
@@ -61,14 +69,12 @@ const (
 // one partition must not run concurrently; after startup only the Manager makes them.
 type Set struct {
 	Limits Limits
-	// Files needs the set to be created, so it is assigned afterwards, and before Open.
-	Files StateFiles
 
 	conf         Config
 	ctx          context.Context
 	self         fsm.NodeID
 	log          *slog.Logger
-	hooks        engine.Hooks // set by Open
+	hooks        Hooks // set by Open
 	pacer        *raftgroup.Pacer
 	incarnations *incarnations
 	cleanUp      func() error  // runs deleteOrphanedSnapshots once, before the logs are opened

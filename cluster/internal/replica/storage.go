@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/engine"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -27,7 +26,7 @@ func SnapshotsOf(group uint32) string { return Name(rpc.PartitionOf(group)) }
 // Open opens every replica in the store's registry, when the node starts. A replica that is corrupt, or comes from an
 // old image of the disk, causes no error. Its readable entries are saved, and it is reported as damaged until the
 // controller replaces it.
-func (s *Set) Open(hooks engine.Hooks) error {
+func (s *Set) Open(hooks Hooks) error {
 	s.hooks = hooks
 	if err := s.cleanUp(); err != nil { // first, because the logs may need the space
 		return fmt.Errorf("delete the snapshots of dropped replicas: %w", err)
@@ -232,6 +231,7 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 	m.spread = s.spread
 
 	conf := s.conf.Raft(Name(p))
+	conf.CheckVoter = s.hooks.CheckVoter
 	conf.Campaign = up.campaign
 	conf.SnapshotDue = m.snapshotTooLarge
 	conf.ID = rpc.GroupOf(p)
@@ -277,12 +277,12 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 		opened:        time.Now(),
 		reconfiguring: make(chan struct{}, 1),
 		tenure:        leading,
-		files:         s.Files,
+		files:         s.hooks.Files,
 		loads:         &s.loads,
-		outOfSpace:    s.conf.OutOfSpace,
+		outOfSpace:    s.hooks.OutOfSpace,
 		log:           s.log,
 		meta:          s.conf.Meta,
-		hooks:         s.hooks,
+		hooks:         s.hooks.Hooks,
 		turns:         s.conf.Turns,
 		tracer:        s.conf.Tracer,
 	}

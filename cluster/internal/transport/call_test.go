@@ -27,7 +27,7 @@ func TestCallRoundTrip(t *testing.T) {
 		left  time.Duration // 0 without a deadline
 	}
 	var got seen
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Handle = func(ctx context.Context, from fsm.NodeID, kind uint8, group uint32, body []byte) ([]byte, error) {
 			got = seen{from: from, kind: kind, group: group, size: len(body)}
 			if end, ok := ctx.Deadline(); ok {
@@ -80,7 +80,7 @@ func TestCallRoundTrip(t *testing.T) {
 func TestRemoteErrors(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var fail error
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) { return nil, fail }
 	})
 	a := r.start("a", nil)
@@ -113,13 +113,13 @@ func TestRemoteErrors(t *testing.T) {
 func TestResponseTooLarge(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	size := MaxBody + 1
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 			return make([]byte, size), nil
 		}
 	})
 	var lost atomic.Int64
-	a := r.start("a", func(c *Config) { c.Events.Disconnected = func(fsm.NodeID, error) { lost.Add(1) } })
+	a := r.start("a", func(c *setup) { c.Events.Disconnected = func(fsm.NodeID, error) { lost.Add(1) } })
 	if _, err := a.Call(within(t, 10*time.Second), "b", 1, 1, nil); fsm.KindOf(err) != fsm.TooLarge {
 		t.Errorf("got %v, want TooLarge", err)
 	}
@@ -136,7 +136,7 @@ func TestResponseTooLarge(t *testing.T) {
 func TestResponsesOutOfOrder(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	release := make(chan struct{})
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Handle = func(_ context.Context, _ fsm.NodeID, kind uint8, _ uint32, _ []byte) ([]byte, error) {
 			if kind == 1 {
 				<-release
@@ -169,7 +169,7 @@ func TestResponsesOutOfOrder(t *testing.T) {
 func TestCancel(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	started, ended := make(chan struct{}, 1), make(chan error, 1)
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Handle = func(ctx context.Context, _ fsm.NodeID, kind uint8, _ uint32, body []byte) ([]byte, error) {
 			if kind == 2 {
 				return echo(ctx, "", 0, 0, body)
@@ -203,7 +203,7 @@ func TestManyCallers(t *testing.T) {
 	all := make(chan struct{})
 	var arrived atomic.Int64
 	const callers = 10_000
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Handle = func(ctx context.Context, _ fsm.NodeID, _ uint8, _ uint32, body []byte) ([]byte, error) {
 			out := append([]byte(nil), body...) // copied before blocking, to detect buffer reuse
 			if arrived.Add(1) == callers {
@@ -248,14 +248,14 @@ func TestTooManyCalls(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	release := make(chan struct{})
 	var arrived atomic.Int64
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 			arrived.Add(1)
 			<-release
 			return nil, nil
 		}
 	})
-	a := r.start("a", func(c *Config) { c.ProbeKinds = []uint8{2} })
+	a := r.start("a", func(c *setup) { c.ProbeKinds = []uint8{2} })
 	ctx := within(t, time.Minute)
 	var wg sync.WaitGroup
 	for range maxCalls {

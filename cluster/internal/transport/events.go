@@ -13,8 +13,6 @@ type EventListener struct {
 	// (syscall.ECONNRESET), the peer's exit or Close (io.ErrUnexpectedEOF), a keepalive timeout,
 	// or a local Drop or Close.
 	Disconnected func(node fsm.NodeID, err error)
-	// InboundClosed is called when a connection that node opened ends.
-	InboundClosed func(node fsm.NodeID)
 	// Rejected is called when an inbound connection is rejected. Nothing after the handshake was
 	// read from it, except for a join request.
 	Rejected func(remote string, err error)
@@ -32,9 +30,6 @@ func (e EventListener) withDefaults() EventListener {
 	}
 	if e.Disconnected == nil {
 		e.Disconnected = func(fsm.NodeID, error) {}
-	}
-	if e.InboundClosed == nil {
-		e.InboundClosed = func(fsm.NodeID) {}
 	}
 	if e.Rejected == nil {
 		e.Rejected = func(string, error) {}

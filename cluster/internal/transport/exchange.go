@@ -69,7 +69,7 @@ func (l *Link) serveExchange(tc *tls.Conn, from fsm.NodeID) error {
 
 	var rejection error
 	if !l.conf.Member(from) {
-		rejection = l.conf.Reject(from)
+		rejection = l.handlers.Load().Reject(from)
 	}
 	if err := sendReady(tc, rejection); err != nil {
 		return err

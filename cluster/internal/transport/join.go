@@ -68,7 +68,7 @@ func (g *joinLimiter) release() {
 }
 
 // serveJoin serves one request from an unauthenticated peer, a node that asks to join the cluster, and closes tc.
-// Config.Join checks the node's token.
+// Handlers.Join checks the node's token.
 func (l *Link) serveJoin(tc *tls.Conn, remote string) {
 	tc.SetDeadline(time.Now().Add(joinTimeout))
 	body, err := l.handleJoin(tc, remote)
@@ -88,8 +88,8 @@ func (l *Link) serveJoin(tc *tls.Conn, remote string) {
 }
 
 // handleJoin reads a join request, checks the client's key and the limits on joins, and returns the result of
-// Config.Join. It reads the request before it applies a limit, because closing a connection with unread data resets it,
-// and the client would not see the reason.
+// Handlers.Join. It reads the request before it applies a limit, because closing a connection with unread data resets
+// it, and the client would not see the reason.
 func (l *Link) handleJoin(tc *tls.Conn, remote string) ([]byte, error) {
 	req, err := readRequest(tc, MaxJoinRequest)
 	if err != nil {
@@ -113,7 +113,7 @@ func (l *Link) handleJoin(tc *tls.Conn, remote string) ([]byte, error) {
 
 	ctx, cancel := context.WithTimeout(l.ctx, joinTimeout)
 	defer cancel()
-	return l.conf.Join(ctx, remote, pub, req)
+	return l.handlers.Load().Join(ctx, remote, pub, req)
 }
 
 // Join sends a join request to the node at addr and returns the response, within ten seconds. key is the joining node's

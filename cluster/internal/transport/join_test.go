@@ -31,7 +31,7 @@ func joinTo(t *testing.T, r *rig, fp string, req []byte) ([]byte, error) {
 
 func TestJoin(t *testing.T) {
 	r := newRig(t, newTCPNet())
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Join = func(_ context.Context, _ string, _ *ecdsa.PublicKey, req []byte) ([]byte, error) {
 			switch string(req) {
 			case "used":
@@ -63,7 +63,7 @@ func TestJoin(t *testing.T) {
 func TestJoinProvesPossession(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var seen atomic.Pointer[ecdsa.PublicKey]
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Join = func(_ context.Context, _ string, pub *ecdsa.PublicKey, _ []byte) ([]byte, error) {
 			seen.Store(pub)
 			return nil, nil
@@ -150,7 +150,7 @@ func TestJoinAuthenticatesServer(t *testing.T) {
 func TestJoinForeignIsForbidden(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	rejected := make(chan error, 8)
-	r.start("b", func(c *Config) { c.Events.Rejected = func(_ string, err error) { rejected <- err } })
+	r.start("b", func(c *setup) { c.Events.Rejected = func(_ string, err error) { rejected <- err } })
 	_, err := joinTo(t, r, newRig(t, newTCPNet()).ca.Fingerprint(), nil)
 	if fsm.KindOf(err) != fsm.Forbidden || !errors.Is(err, ErrUnsent) {
 		t.Errorf("got %v, want Forbidden and ErrUnsent", err)
@@ -194,7 +194,7 @@ func TestJoinBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
 		var reached atomic.Bool
-		r.start("b", func(c *Config) {
+		r.start("b", func(c *setup) {
 			c.Join = func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) {
 				reached.Store(true)
 				return nil, nil
@@ -237,7 +237,7 @@ func TestJoinLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
 		var busy, most atomic.Int64
-		r.start("b", func(c *Config) {
+		r.start("b", func(c *setup) {
 			c.Join = func(ctx context.Context, _ string, _ *ecdsa.PublicKey, _ []byte) ([]byte, error) {
 				most.Store(max(most.Load(), busy.Add(1)))
 				defer busy.Add(-1)

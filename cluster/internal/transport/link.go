@@ -51,22 +51,10 @@ type Config struct {
 	Resolve func(fsm.NodeID) (addr string, ok bool)
 	// Dial opens connections. Nil means DialTCP.
 	Dial Dialer
-	// Handle serves calls. Nil rejects them.
-	Handle Handler
-	// HandleStream serves streams. Nil closes them.
-	HandleStream StreamHandler
-	// Join serves join requests. Nil rejects them.
-	Join JoinHandler
-	// Secret serves the nodes that prove the shared secret. The zero value rejects them.
-	Secret SecretServer
 	// Member reports whether connections to and from a node are allowed. It is called for every
 	// new connection and must not block. Nil allows every certificate of the cluster. Call Drop
 	// when the result for a node becomes false.
 	Member func(fsm.NodeID) bool
-	// Reject returns the error for a peer that connected and is not a Member. The peer sees
-	// Forbidden as ErrNotMember and NotFound as ErrUnlisted. It must not block or return nil. A
-	// nil Reject always returns Forbidden.
-	Reject func(fsm.NodeID) error
 	// OwnsID binds node ids to keys, so that the CA's key does not suffice to impersonate a node.
 	// Nil accepts any id in a valid certificate.
 	OwnsID Ownership
@@ -96,27 +84,52 @@ func (c Config) WithDefaults() Config {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	if c.Reject == nil {
-		c.Reject = func(fsm.NodeID) error { return errNotMember }
+
+	c.Events = c.Events.withDefaults()
+	return c
+}
+
+// Handlers receive what other nodes send to a Link. They are passed to Serve, because they usually need the Link.
+type Handlers struct {
+	// Handle serves calls. Nil rejects them.
+	Handle Handler
+	// HandleStream serves streams. Nil closes them.
+	HandleStream StreamHandler
+	// Join serves join requests. Nil rejects them.
+	Join JoinHandler
+	// Secret serves the nodes that prove the shared secret. The zero value rejects them.
+	Secret SecretServer
+	// Reject returns the error for a peer that connected and is not a Member. The peer sees
+	// Forbidden as ErrNotMember and NotFound as ErrUnlisted. It must not block or return nil. A
+	// nil Reject always returns Forbidden.
+	Reject func(fsm.NodeID) error
+	// Closed, if set, is called when a connection to or from a node has ended. It must not block.
+	Closed func(fsm.NodeID)
+}
+
+func (h Handlers) withDefaults() *Handlers {
+	if h.Reject == nil {
+		h.Reject = func(fsm.NodeID) error { return errNotMember }
 	}
 
-	if c.Handle == nil {
-		c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
+	if h.Handle == nil {
+		h.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 			return nil, fsm.Errorf(fsm.Unavailable, "this node does not serve calls yet")
 		}
 	}
-	if c.HandleStream == nil {
-		c.HandleStream = func(fsm.NodeID, uint8, uint32, net.Conn) {}
+	if h.HandleStream == nil {
+		h.HandleStream = func(fsm.NodeID, uint8, uint32, net.Conn) {}
 	}
-	if c.Join == nil {
-		c.Join = func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) {
+	if h.Join == nil {
+		h.Join = func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) {
 			return nil, fsm.Errorf(fsm.Unavailable,
 				"this node does not accept join requests yet: try again, or use another address")
 		}
 	}
-
-	c.Events = c.Events.withDefaults()
-	return c
+	if h.Closed == nil {
+		h.Closed = func(fsm.NodeID) {}
+	}
+	return &h
 }
 
 // Validate checks the required fields and the credentials.
@@ -168,6 +181,8 @@ type Link struct {
 	conns *registry
 	joins *joinLimiter
 
+	handlers atomic.Pointer[Handlers] // the defaults until Serve
+
 	ctx    context.Context // parent of all handler and dial contexts; canceled by Close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup // every goroutine of the Link
@@ -202,6 +217,7 @@ func New(conf Config) (*Link, error) {
 	if err := l.SetCredentials(conf.Credentials); err != nil {
 		return nil, err
 	}
+	l.handlers.Store(Handlers{}.withDefaults())
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l, nil
 }
@@ -222,7 +238,8 @@ func (l *Link) SetCredentials(c Credentials) error {
 // Serve accepts connections until Close, and then returns nil. Accept errors, such as too many
 // open files, are reported and retried. It returns an error only if the listener is closed by
 // other code.
-func (l *Link) Serve() error {
+func (l *Link) Serve(h Handlers) error {
+	l.handlers.Store(h.withDefaults())
 	if !l.enter() {
 		return nil
 	}

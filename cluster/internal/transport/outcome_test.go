@@ -120,7 +120,7 @@ func TestOutcomes(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			r := newRig(t, newTCPNet())
 			started, release := make(chan struct{}, 1), make(chan struct{})
-			b := r.start("b", func(c *Config) {
+			b := r.start("b", func(c *setup) {
 				c.Handle = func(ctx context.Context, _ fsm.NodeID, kind uint8, _ uint32, _ []byte) ([]byte, error) {
 					if kind == 1 {
 						started <- struct{}{}
@@ -129,7 +129,7 @@ func TestOutcomes(t *testing.T) {
 					return nil, ctx.Err()
 				}
 			})
-			a := r.start("a", func(c *Config) {
+			a := r.start("a", func(c *setup) {
 				c.Resolve = func(n fsm.NodeID) (string, bool) { return string(n), n != "unknown" }
 			})
 			t.Cleanup(func() { close(release) })

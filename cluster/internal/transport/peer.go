@@ -121,6 +121,7 @@ func (p *peer) detach(c *callConn, cause error) {
 	}
 	p.mu.Unlock()
 	p.link.conf.Events.Disconnected(p.node, cause)
+	p.link.handlers.Load().Closed(p.node)
 }
 
 // startBackoff counts a failure, and sets the time before which no new dial starts. The wait grows with each

@@ -148,25 +148,30 @@ func (r *rig) creds(node fsm.NodeID) Credentials {
 	return Credentials{Cluster: r.ca.Cluster(), Node: node, CA: r.ca.CertPEM(), Cert: cert, Key: key}
 }
 
-// start runs a node. tune may change its config.
-func (r *rig) start(node fsm.NodeID, tune func(*Config)) *Link {
+// setup is all that a node is started with.
+type setup struct {
+	Config
+	Handlers
+}
+
+// start runs a node. tune may change its setup.
+func (r *rig) start(node fsm.NodeID, tune func(*setup)) *Link {
 	r.tb.Helper()
-	conf := Config{
+	conf := setup{Config{
 		Credentials: r.creds(node),
 		Listener:    r.net.listen(node),
 		Resolve:     func(n fsm.NodeID) (string, bool) { return string(n), true },
 		Dial:        r.net.dial,
-		Handle:      echo,
-	}
+	}, Handlers{Handle: echo}}
 	if tune != nil {
 		tune(&conf)
 	}
-	l, err := New(conf)
+	l, err := New(conf.Config)
 	if err != nil {
 		r.tb.Fatal(err)
 	}
 	served := make(chan error, 1)
-	go func() { served <- l.Serve() }()
+	go func() { served <- l.Serve(conf.Handlers) }()
 	r.tb.Cleanup(func() {
 		l.Close()
 		if err := <-served; err != nil {

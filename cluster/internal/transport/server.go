@@ -54,7 +54,7 @@ func (l *Link) accept(raw net.Conn) {
 		return
 	}
 	if protocolOf(cs) == protoSecret {
-		if err := l.conf.Secret.serveConn(l.ctx, tc, remote); err != nil {
+		if err := l.handlers.Load().Secret.serveConn(l.ctx, tc, remote); err != nil {
 			l.conf.Events.Rejected(remote, err)
 		}
 		return
@@ -79,7 +79,7 @@ func (l *Link) accept(raw net.Conn) {
 	}
 
 	l.serve(tc, from)
-	l.conf.Events.InboundClosed(from)
+	l.handlers.Load().Closed(from)
 }
 
 // admit sends the ready frame to an authenticated peer, which sends no request until it has that frame. If the peer is
@@ -89,7 +89,7 @@ func (l *Link) admit(t *tracked, tc *tls.Conn, from fsm.NodeID, verifiedBy *iden
 	err := l.conns.identify(t, from)
 	// Checked after the connection is registered under the node; see Drop.
 	if err == nil && !l.conf.Member(from) {
-		err = l.conf.Reject(from)
+		err = l.handlers.Load().Reject(from)
 	}
 
 	// If the credentials were replaced during the handshake, the CA that verified the peer may be retired.
@@ -122,7 +122,7 @@ func (l *Link) serve(tc *tls.Conn, from fsm.NodeID) {
 	tc.SetDeadline(time.Time{})
 	if h.typ == typeStream {
 		defer tc.Close() // sends close_notify, which the registry does not
-		l.conf.HandleStream(from, h.kind, h.group, tc)
+		l.handlers.Load().HandleStream(from, h.kind, h.group, tc)
 		return
 	}
 	newServerConn(l, tc, from).run(h)
@@ -268,7 +268,7 @@ func (s *serverConn) context(deadline uint32) (context.Context, context.CancelFu
 
 // handle runs the handler and sends the response.
 func (s *serverConn) handle(req request) {
-	out, err := s.link.conf.Handle(req.ctx, s.from, req.kind, req.group, req.body)
+	out, err := s.link.handlers.Load().Handle(req.ctx, s.from, req.kind, req.group, req.body)
 	s.finish(req.header)
 
 	resp := header{typ: typeResponse, id: req.id}

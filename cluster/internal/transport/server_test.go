@@ -48,7 +48,7 @@ func TestServerEndsConnection(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRig(t, newMemNet())
 				ended := make(chan struct{})
-				b := r.start("b", func(c *Config) {
+				b := r.start("b", func(c *setup) {
 					c.Handle = func(ctx context.Context, _ fsm.NodeID, _ uint8, _ uint32, _ []byte) ([]byte, error) {
 						<-ctx.Done()
 						close(ended)
@@ -86,7 +86,7 @@ func TestServerRejectsOverload(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRig(t, newMemNet())
 				release := make(chan struct{})
-				r.start("b", func(c *Config) {
+				r.start("b", func(c *setup) {
 					c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 						<-release
 						return nil, nil
@@ -128,7 +128,7 @@ func overload(t *testing.T, tc *tls.Conn, limit int, body []byte) {
 func TestServerCutMidFrame(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
-		b := r.start("b", func(c *Config) {
+		b := r.start("b", func(c *setup) {
 			c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 				t.Error("the handler was reached")
 				return nil, nil

@@ -26,7 +26,7 @@ func TestBlackhole(t *testing.T) {
 		r := newRig(t, n)
 		r.start("b", nil)
 		var cause error
-		a := r.start("a", func(c *Config) { c.Events.Disconnected = func(_ fsm.NodeID, err error) { cause = err } })
+		a := r.start("a", func(c *setup) { c.Events.Disconnected = func(_ fsm.NodeID, err error) { cause = err } })
 		if err := ping(t, a, "b"); err != nil {
 			t.Fatal(err)
 		}
@@ -56,7 +56,7 @@ func TestIdle(t *testing.T) {
 		r := newRig(t, n)
 		b := r.start("b", nil)
 		var lost atomic.Int64
-		a := r.start("a", func(c *Config) {
+		a := r.start("a", func(c *setup) {
 			c.Events.Disconnected = func(fsm.NodeID, error) { lost.Add(1) }
 		})
 		for range 24 {
@@ -81,7 +81,7 @@ func TestIdle(t *testing.T) {
 func TestLongCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
-		r.start("b", func(c *Config) {
+		r.start("b", func(c *setup) {
 			c.Handle = func(ctx context.Context, _ fsm.NodeID, _ uint8, _ uint32, _ []byte) ([]byte, error) {
 				if _, ok := ctx.Deadline(); ok {
 					t.Error("the handler has a deadline")
@@ -103,7 +103,7 @@ func TestDeadlinePropagates(t *testing.T) {
 		n := newMemNet()
 		r := newRig(t, n)
 		took := make(chan time.Duration, 1)
-		r.start("b", func(c *Config) {
+		r.start("b", func(c *setup) {
 			c.Handle = func(ctx context.Context, _ fsm.NodeID, _ uint8, _ uint32, _ []byte) ([]byte, error) {
 				start := time.Now()
 				n.blackhole.Store(true) // drops the cancel frame
@@ -132,7 +132,7 @@ func TestBackoff(t *testing.T) {
 		n := newMemNet()
 		r := newRig(t, n)
 		var dials []time.Time
-		a := r.start("a", func(c *Config) {
+		a := r.start("a", func(c *setup) {
 			c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 				dials = append(dials, time.Now())
 				return n.dial(ctx, addr)
@@ -249,7 +249,7 @@ func TestSlowReader(t *testing.T) {
 		r := newRig(t, newMemNet())
 		const size = 1 << 20
 		var served atomic.Int64
-		b := r.start("b", func(c *Config) {
+		b := r.start("b", func(c *setup) {
 			c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 				served.Add(1)
 				return make([]byte, size), nil
@@ -287,7 +287,7 @@ func TestSlowReader(t *testing.T) {
 func TestExpiredResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
-		b := r.start("b", func(c *Config) {
+		b := r.start("b", func(c *setup) {
 			c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 				return make([]byte, 1<<20), nil
 			}
@@ -312,7 +312,7 @@ func TestHandshakeTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, newMemNet())
 		var rejected atomic.Int64
-		b := r.start("b", func(c *Config) { c.Events.Rejected = func(string, error) { rejected.Add(1) } })
+		b := r.start("b", func(c *setup) { c.Events.Rejected = func(string, error) { rejected.Add(1) } })
 		start := time.Now()
 		var raws []net.Conn
 		for range maxUnauthenticated {

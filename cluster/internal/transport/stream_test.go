@@ -22,7 +22,7 @@ func TestStream(t *testing.T) {
 		group uint32
 	}
 	seen := make(chan opened, 1)
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.HandleStream = func(from fsm.NodeID, kind uint8, group uint32, s net.Conn) {
 			seen <- opened{from, kind, group}
 			io.Copy(s, s)
@@ -67,7 +67,7 @@ func TestStreamCut(t *testing.T) {
 			r := newRig(t, newTCPNet())
 			arrived, ends := make(chan error, 1), make(chan error, 1)
 			half := []byte("half of a snapshot")
-			b := r.start("b", func(c *Config) {
+			b := r.start("b", func(c *setup) {
 				c.HandleStream = func(_ fsm.NodeID, _ uint8, _ uint32, s net.Conn) {
 					_, err := io.ReadFull(s, make([]byte, len(half)))
 					arrived <- err
@@ -129,7 +129,7 @@ func TestStreamUnsent(t *testing.T) {
 func TestPerPeerLimit(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var open atomic.Int64
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.HandleStream = func(_ fsm.NodeID, _ uint8, _ uint32, s net.Conn) {
 			open.Add(1)
 			io.Copy(io.Discard, s)

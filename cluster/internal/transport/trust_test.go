@@ -46,7 +46,7 @@ func caller(cert, key []byte) *tls.Config {
 func TestListenerRejects(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var reached, rejected atomic.Int64
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 			reached.Add(1)
 			return nil, nil
@@ -93,7 +93,7 @@ func TestListenerRejects(t *testing.T) {
 func TestListenerIsProbed(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	rejected := make(chan error, 1)
-	r.start("b", func(c *Config) { c.Events.Rejected = func(_ string, err error) { rejected <- err } })
+	r.start("b", func(c *setup) { c.Events.Rejected = func(_ string, err error) { rejected <- err } })
 	for _, sent := range []string{"", "\x16\x03\x01"} {
 		raw := must(r.net.dial(t.Context(), "b"))
 		if _, err := raw.Write([]byte(sent)); err != nil {
@@ -135,7 +135,7 @@ func TestListenerRejectsPlaintext(t *testing.T) {
 func TestJoinProtocolReachesNoHandler(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var reached atomic.Bool
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 			reached.Store(true)
 			return nil, nil
@@ -272,7 +272,7 @@ func TestDialerRejects(t *testing.T) {
 func TestMember(t *testing.T) {
 	r := newRig(t, newTCPNet())
 	var reached atomic.Bool
-	r.start("b", func(c *Config) {
+	r.start("b", func(c *setup) {
 		c.Member = func(n fsm.NodeID) bool { return n != "a" }
 		c.Handle = func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
 			reached.Store(true)
@@ -290,7 +290,7 @@ func TestMember(t *testing.T) {
 	if !reached.Load() {
 		t.Error("the handler was not reached at all")
 	}
-	d := r.start("d", func(c *Config) { c.Member = func(n fsm.NodeID) bool { return n != "b" } })
+	d := r.start("d", func(c *setup) { c.Member = func(n fsm.NodeID) bool { return n != "b" } })
 	if _, err := d.Call(within(t, 10*time.Second), "b", 1, 1, nil); !errors.Is(err, ErrUnsent) ||
 		fsm.KindOf(err) != fsm.Forbidden {
 		t.Errorf("dialing a non-member: got %v", err)
@@ -308,8 +308,8 @@ func TestDrop(t *testing.T) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	a := r.start("a", func(c *Config) { c.Handle = block })
-	b := r.start("b", func(c *Config) {
+	a := r.start("a", func(c *setup) { c.Handle = block })
+	b := r.start("b", func(c *setup) {
 		c.Handle = block
 		c.Member = func(n fsm.NodeID) bool { return n != "a" || !removed.Load() }
 		c.HandleStream = func(_ fsm.NodeID, _ uint8, _ uint32, s net.Conn) { io.Copy(io.Discard, s) }

@@ -80,7 +80,7 @@ func newUnloadingSim(t *testing.T, nodes int, unloadAfter time.Duration) *sim {
 	}
 	t.Cleanup(s.http.CloseIdleConnections)
 	s.place()
-	s.tick = <-s.nodes[0].Internals().Clock.Tick(cluster.DefaultHeartbeatInterval)
+	s.tick = <-cluster.InternalsOf(s.nodes[0]).Clock.Tick(cluster.DefaultHeartbeatInterval)
 	return s
 }
 
@@ -116,7 +116,7 @@ func (s *sim) start(i, partitions int, root string) {
 		return nil
 	})
 	s.check(err)
-	s.t.Cleanup(node.Internals().Stop)
+	s.t.Cleanup(cluster.InternalsOf(node).Stop)
 	s.nodes = append(s.nodes, node)
 	adapter := httpapi.Node{Node: node, Service: node.Auth(), Hunts: service}
 	server := &http.Server{Handler: httpapi.New(httpapi.Config{Cluster: adapter})}
@@ -127,7 +127,7 @@ func (s *sim) start(i, partitions int, root string) {
 // place gives each node three replicas and one leadership, and waits for that. The cluster would arrive at such a
 // placement itself, but four moves at a time, which takes longer than all measurements.
 func (s *sim) place() {
-	meta := s.nodes[0].Internals().Meta
+	meta := cluster.InternalsOf(s.nodes[0]).Meta
 	for placed := false; !placed; {
 		var changes []table.TargetChange
 		for i, row := range meta.State().Partitions() {
@@ -169,7 +169,7 @@ func (s *sim) client(node int, token string) *client.Client {
 func (s *sim) sent() (total cost) {
 	synctest.Wait()
 	for _, n := range s.nodes {
-		link := n.Internals().Link
+		link := cluster.InternalsOf(n).Link
 		messages, bytes := link.Sent()
 		pings, pingBytes := link.Keepalives()
 		total.messages += float64(messages - pings)

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -53,7 +54,7 @@ func errOf[T any](_ T, err error) error { return err }
 // barriers returns the number of reads for which the leaders of all partitions have confirmed their terms.
 func (s *sim) barriers() (sum uint64) {
 	for _, n := range s.nodes {
-		for _, r := range n.Internals().Replicas.All() {
+		for _, r := range cluster.InternalsOf(n).Replicas.All() {
 			sum += r.Raft().ReadIndexes()
 		}
 	}

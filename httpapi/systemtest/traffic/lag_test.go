@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster"
 	"cairn/cluster/engine"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
@@ -211,7 +212,7 @@ func (r *scriptRun) useChange(setup, change, line, want string) (lagged bool) {
 	synctest.Wait()
 
 	node := r.remoteNodes(r.values["hunt"])[0]
-	lagged = r.nodes[node].Internals().Meta.Raft().Applied() < r.controllerLeader().Meta.Raft().Applied()
+	lagged = cluster.InternalsOf(r.nodes[node]).Meta.Raft().Applied() < r.controllerLeader().Meta.Raft().Applied()
 	if got := r.send(node, parse(line)[0]); !strings.Contains(got, r.expand(want)) {
 		r.t.Errorf("%s: the response lacks %s: %.300s", line, want, got)
 	}

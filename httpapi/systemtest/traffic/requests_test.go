@@ -219,7 +219,7 @@ func (s *sim) checkOperatorScript() {
 	r := s.newRound("town0")
 	for _, st := range parse(operatorScript) {
 		if st.op == rest.RemoveNode.Operation { // only a node that is down can be removed
-			s.nodes[len(s.nodes)-1].Internals().Stop()
+			cluster.InternalsOf(s.nodes[len(s.nodes)-1]).Stop()
 			time.Sleep(2 * cluster.DefaultNodeTimeout)
 		}
 
@@ -263,7 +263,7 @@ func (s *sim) awaitFollowers() {
 	synctest.Wait()
 	indexes, start := s.partitionIndexes(), time.Now()
 	for _, n := range s.nodes {
-		for _, r := range n.Internals().Replicas.All() {
+		for _, r := range cluster.InternalsOf(n).Replicas.All() {
 			for r.Raft().Last() < indexes[r.ID()] {
 				if time.Since(start) > 10*time.Second {
 					s.t.Fatalf("a replica of partition %d does not catch up", r.ID())
@@ -287,7 +287,7 @@ func (s *sim) catchUp() {
 	var reads sync.WaitGroup
 	for _, n := range s.nodes {
 		reads.Go(func() {
-			if err := n.Internals().Meta.ReadIndex(s.t.Context()); err != nil {
+			if err := cluster.InternalsOf(n).Meta.ReadIndex(s.t.Context()); err != nil {
 				s.t.Error(err)
 			}
 		})
@@ -296,18 +296,18 @@ func (s *sim) catchUp() {
 }
 
 func (s *sim) controllerLeader() cluster.Internals {
-	at := slices.IndexFunc(s.nodes, func(n *cluster.Node) bool { return n.Internals().Meta.Raft().Leads() })
+	at := slices.IndexFunc(s.nodes, func(n *cluster.Node) bool { return cluster.InternalsOf(n).Meta.Raft().Leads() })
 	if at < 0 {
 		s.t.Fatal("the controller has no leader")
 	}
-	return s.nodes[at].Internals()
+	return cluster.InternalsOf(s.nodes[at])
 }
 
 // partitionIndexes returns the last index of each partition's log.
 func (s *sim) partitionIndexes() map[fsm.PartitionID]uint64 {
 	indexes := map[fsm.PartitionID]uint64{}
 	for _, n := range s.nodes {
-		for _, r := range n.Internals().Replicas.All() {
+		for _, r := range cluster.InternalsOf(n).Replicas.All() {
 			indexes[r.ID()] = max(indexes[r.ID()], r.Raft().Last())
 		}
 	}

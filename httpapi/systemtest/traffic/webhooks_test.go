@@ -19,6 +19,7 @@ import (
 
 	standard "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
+	"cairn/cluster"
 	"cairn/cluster/condition"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -180,7 +181,7 @@ func (h *hookTest) warns() bool {
 func (h *hookTest) changeControllerLeader() {
 	old := h.controllerLeader().Meta.Raft()
 	for _, n := range h.nodes {
-		if next := n.Internals().Meta.Raft(); next != old {
+		if next := cluster.InternalsOf(n).Meta.Raft(); next != old {
 			h.check(old.TransferTo(next.Replica()))
 			break
 		}
@@ -200,7 +201,7 @@ func (h *hookTest) mustUnload() {
 
 func (h *hookTest) loads() (sum uint64) {
 	for _, n := range h.nodes {
-		sum += n.Internals().Replicas.HuntLoads()
+		sum += cluster.InternalsOf(n).Replicas.HuntLoads()
 	}
 	return sum
 }

@@ -14,7 +14,7 @@ import (
 // TestRejectionLogIsLimited checks that rejected connections cannot flood the log.
 func TestRejectionLogIsLimited(t *testing.T) {
 	var out bytes.Buffer
-	events := transportEvents(slog.New(slog.NewTextHandler(&out, nil)), nil)
+	events := transportEvents(slog.New(slog.NewTextHandler(&out, nil)))
 	for range 10_000 {
 		events.Rejected("192.0.2.1:4711", errors.New("handshake: no TLS"))
 	}
@@ -27,7 +27,7 @@ func TestRejectionLogIsLimited(t *testing.T) {
 func TestNewPeerCausesNoWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		events := transportEvents(slog.New(slog.NewTextHandler(&out, nil)), nil)
+		events := transportEvents(slog.New(slog.NewTextHandler(&out, nil)))
 		unlisted := &membership.UnlistedError{Peer: "n3", Reason: errors.New("not in the member list")}
 
 		events.Rejected("192.0.2.3:4711", unlisted)
