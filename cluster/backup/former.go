@@ -76,10 +76,8 @@ func (s *Service) WatchFormer(ctx context.Context) {
 			wait = min(checkInterval, s.interval())
 		}
 
-		select {
-		case <-ctx.Done():
+		if !s.conf.Clock.AwaitTick(ctx, wait) {
 			return
-		case <-s.conf.Clock.Tick(wait):
 		}
 	}
 }

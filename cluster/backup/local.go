@@ -139,12 +139,7 @@ func (s *Service) ExpireLocalBackups(ctx context.Context) {
 		return
 	}
 
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-s.conf.Clock.Tick(min(checkInterval, s.interval())):
-		}
+	for s.conf.Clock.AwaitTick(ctx, min(checkInterval, s.interval())) {
 		if inUse := s.local && s.scheduled(); inUse || !s.conf.Meta.Synced() || s.conf.HasLostData() {
 			continue
 		}

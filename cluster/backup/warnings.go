@@ -227,10 +227,8 @@ func (s *Service) LogWarnings(ctx context.Context) {
 		}
 		previous = current
 
-		select {
-		case <-ctx.Done():
+		if !s.conf.Clock.AwaitTick(ctx, min(warningInterval, s.interval())) {
 			return
-		case <-s.conf.Clock.Tick(min(warningInterval, s.interval())):
 		}
 	}
 }

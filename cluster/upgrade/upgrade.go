@@ -168,13 +168,7 @@ func currentMembers(st *controller.State) (members []table.Member) {
 // Run finalizes upgrades that are due while this node leads the controller, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
 	var since time.Time // the start of the time that is not recorded yet; zero unless an upgrade is ready
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-s.conf.Clock.Tick(checkInterval):
-		}
-
+	for s.conf.Clock.AwaitTick(ctx, checkInterval) {
 		var err error
 		switch st := s.conf.Controller.State(); {
 		case !s.conf.Leads() || !st.Upgrade().Ready():

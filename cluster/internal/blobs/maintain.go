@@ -48,13 +48,8 @@ func (s *Service) Run(ctx context.Context) {
 	var loops sync.WaitGroup
 	every := func(interval time.Duration, work func(context.Context)) {
 		loops.Go(func() {
-			for {
-				select {
-				case <-ctx.Done():
-					return
-				case <-s.conf.Clock.Tick(interval):
-					work(ctx)
-				}
+			for s.conf.Clock.AwaitTick(ctx, interval) {
+				work(ctx)
 			}
 		})
 	}

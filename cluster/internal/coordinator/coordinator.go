@@ -119,19 +119,19 @@ func (c *Coordinator) Run(ctx context.Context) {
 	wg.Go(func() { c.monitorNodes(ctx) })
 
 	wg.Go(func() {
-		for c.wait(ctx, heartbeat.DefaultInterval/checksPerHeartbeat) {
+		for c.conf.Clock.AwaitTick(ctx, heartbeat.DefaultInterval/checksPerHeartbeat) {
 			c.checkLeader(ctx)
 		}
 	})
 
 	wg.Go(func() {
-		for c.wait(ctx, historyInterval) {
+		for c.conf.Clock.AwaitTick(ctx, historyInterval) {
 			c.mergeHistory()
 		}
 	})
 
 	wg.Go(func() {
-		for c.wait(ctx, planInterval) {
+		for c.conf.Clock.AwaitTick(ctx, planInterval) {
 			if st := c.conf.Meta.State(); c.active(st) {
 				c.plan(ctx, st, time.Now())
 				c.finishDecommissions(st)
@@ -141,23 +141,13 @@ func (c *Coordinator) Run(ctx context.Context) {
 	})
 
 	wg.Go(func() {
-		for c.wait(ctx, snapshotInterval) {
+		for c.conf.Clock.AwaitTick(ctx, snapshotInterval) {
 			c.registerSnapshots()
 		}
 	})
 
 	wg.Wait()
 	c.splits.wg.Wait()
-}
-
-// wait blocks until the next tick. It returns false if ctx ends first.
-func (c *Coordinator) wait(ctx context.Context, period time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-c.conf.Clock.Tick(period):
-		return true
-	}
 }
 
 // active reports whether this node should make decisions for the cluster: it leads the controller of a bootstrapped

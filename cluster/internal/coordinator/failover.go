@@ -23,7 +23,7 @@ import (
 // its replicas replaced.
 func (c *Coordinator) monitorNodes(ctx context.Context) {
 	leaderless := false
-	for c.wait(ctx, heartbeat.Interval(c.conf.Meta.State())/checksPerHeartbeat) {
+	for c.conf.Clock.AwaitTick(ctx, heartbeat.Interval(c.conf.Meta.State())/checksPerHeartbeat) {
 		st := c.conf.Meta.State()
 		if st.Bootstrapped() && !c.conf.Leadership.Draining() {
 			leaderless = c.logLeaderless(leaderless)

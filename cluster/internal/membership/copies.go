@@ -80,10 +80,8 @@ func (s *Service) CheckNotRunning(ctx context.Context) error {
 // an error then. It returns nil when ctx ends.
 func (s *Service) AwaitCopy(ctx context.Context) error {
 	for s.copyError() == nil {
-		select {
-		case <-ctx.Done():
+		if !s.conf.Clock.AwaitTick(ctx, refreshInterval) {
 			return nil
-		case <-s.conf.Clock.Tick(refreshInterval):
 		}
 
 		var addrs []string

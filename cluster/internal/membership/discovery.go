@@ -49,10 +49,8 @@ func (s *Service) Discover(ctx context.Context) {
 			s.refreshErr.Store(nil)
 		}
 
-		select {
-		case <-ctx.Done():
+		if !s.conf.Clock.AwaitTick(ctx, refreshInterval) {
 			return
-		case <-s.conf.Clock.Tick(refreshInterval):
 		}
 	}
 }

@@ -27,10 +27,8 @@ func (s *Service) AwaitRemoval(ctx context.Context, empty func() bool) bool {
 	var rejectedSince time.Time
 	interval := removalInterval
 	for {
-		select {
-		case <-ctx.Done():
+		if !s.conf.Clock.AwaitTick(ctx, interval) {
 			return false
-		case <-s.conf.Clock.Tick(interval):
 		}
 
 		m, known := s.meta.State().Member(s.id.Node) // unknown until the log is reapplied

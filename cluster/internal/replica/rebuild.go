@@ -46,13 +46,7 @@ func NewRebuilder(c *Client, fetch FetchFunc) *Rebuilder {
 // Run checks every rebuildInterval which replicas need a rebuild, and rebuilds them, until ctx ends. It sends nothing
 // unless a hunt has been quarantined.
 func (b *Rebuilder) Run(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-b.set.conf.Clock.Tick(rebuildInterval):
-		}
-
+	for b.set.conf.Clock.AwaitTick(ctx, rebuildInterval) {
 		for _, r := range b.set.All() {
 			if b.set.Serving(r.id) != nil {
 				b.rebuildIfDue(ctx, r)

@@ -68,13 +68,7 @@ func NewReconciler(
 
 // Run reconciles every ReconcileInterval until ctx ends.
 func (rc *Reconciler) Run(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-rc.set.conf.Clock.Tick(ReconcileInterval):
-		}
-
+	for rc.set.conf.Clock.AwaitTick(ctx, ReconcileInterval) {
 		// Synced is read before the state, so that if it is true, the table is current. An old table may name replicas
 		// that no longer exist.
 		synced := rc.meta.Synced()

@@ -107,13 +107,7 @@ func (s *Set) UnloadIdle(ctx context.Context, after time.Duration) {
 		interval = min(max(after/2, minUnloadInterval), maxUnloadInterval)
 	}
 
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-s.conf.Clock.Tick(interval):
-		}
-
+	for s.conf.Clock.AwaitTick(ctx, interval) {
 		unloads := after > 0
 		idleTime := after
 		if s.hooks.LacksMemory() {
