@@ -38,6 +38,13 @@ const (
 	misroutePause = time.Minute
 )
 
+// Leaders finds the node that serves a team best.
+type Leaders interface {
+	// LeaderName returns the name of the node that presumably leads a team, or "" if no node is to be preferred, and
+	// whether that is this node. It does not block.
+	LeaderName(hunt fsm.HuntRef, team fsm.TeamID) (name string, local bool)
+}
+
 // misroutes records the hunts for which a handshake has reached this node although its cookie named the right leader.
 // Either the load balancer ignores the cookie, or it has yet to notice that the leader is back from a restart. In both
 // cases, a page that moved would only pay for another handshake. The record is kept for each hunt, because a team can
@@ -74,7 +81,7 @@ func (c *call) checkRoute() {
 	if err != nil || !c.Principal.IsTeam() {
 		return
 	}
-	name, local := c.cluster.LeaderName(c.Principal.Hunt, c.Principal.Team)
+	name, local := c.api.leaders.LeaderName(c.Principal.Hunt, c.Principal.Team)
 	if !local && cookie.Value == url.QueryEscape(name) {
 		c.api.misroutes.add(c.Principal.Hunt.Incarnation)
 	}
@@ -105,7 +112,7 @@ func (s *socket) leaderAdvice() string {
 	}
 	w.checked = now
 
-	name, local := s.api.Cluster.LeaderName(who.Hunt, who.Team)
+	name, local := s.api.leaders.LeaderName(who.Hunt, who.Team)
 	if local {
 		name = ""
 	}
@@ -121,7 +128,7 @@ func (s *socket) leaderAdvice() string {
 
 // adviseNode sets the node cookie in the response to a team, unless the request has the right value already.
 func (c *call) adviseNode(hunt fsm.HuntRef, team fsm.TeamID) {
-	name, _ := c.cluster.LeaderName(hunt, team)
+	name, _ := c.api.leaders.LeaderName(hunt, team)
 	c.setNodeCookie(hunt.ID, url.QueryEscape(name))
 }
 

@@ -32,6 +32,17 @@ var (
 	errNotAToken    = fsm.Errorf(fsm.Unauthenticated, "this is a browser's session, which is valid only as a cookie")
 )
 
+// Authenticator resolves the tokens and sessions of staff and of joining nodes. Team tokens belong to the game
+// service.
+type Authenticator interface {
+	// Authenticate resolves a token or session. It returns Unauthenticated if that is
+	// unknown or has expired.
+	Authenticate(ctx context.Context, token string) (*access.Principal, error)
+	// AuthenticateStale is Authenticate, but may accept an admin token whose revocation this
+	// node has missed. Its result authorizes local views of the cluster and nothing else.
+	AuthenticateStale(ctx context.Context, token string) (*access.Principal, error)
+}
+
 // bearerToken returns the token in the Authorization header, or "".
 func (c *call) bearerToken() string {
 	scheme, token, _ := strings.Cut(c.R.Header.Get("Authorization"), " ")
@@ -282,9 +293,9 @@ func (c *call) authenticate(token string) (err error) {
 		c.Principal, err = c.game.Access.AuthenticateTeam(c.Ctx, token)
 	case c.Route.LocalView && c.tokenConsistency() == Stale:
 		// An operator must be able to inspect a cluster that has lost its quorum; see verifyForView.
-		c.Principal, err = c.cluster.AuthenticateStale(c.Ctx, token)
+		c.Principal, err = c.api.authenticator.AuthenticateStale(c.Ctx, token)
 	default:
-		c.Principal, err = c.cluster.Authenticate(c.Ctx, token)
+		c.Principal, err = c.api.authenticator.Authenticate(c.Ctx, token)
 	}
 	return err
 }
@@ -333,7 +344,7 @@ func (c *call) Reauthenticate() error {
 // token has not been revoked.
 func (a *api) verify(ctx context.Context, token string, cons Consistency) (*access.Principal, error) {
 	if !access.IsTeamToken(token) {
-		return a.Cluster.Authenticate(ctx, token)
+		return a.authenticator.Authenticate(ctx, token)
 	}
 
 	who, err := a.game.Access.AuthenticateTeam(ctx, token)

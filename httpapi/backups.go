@@ -43,7 +43,7 @@ func createBackup(c *call, _ rest.None, in rest.NewBackup) error {
 		c.W.Header().Set("X-Accel-Buffering", "no") // nginx would keep the secrets in a temporary file
 	}
 	req := backup.Request{Act: c.session.Act(), Recipients: in.Recipients, Accepted: accepted}
-	return c.cluster.CreateBackup(c.R.Context(), req, out)
+	return c.api.backups.CreateBackup(c.R.Context(), req, out)
 }
 
 // CreateBackup implements Backups.
@@ -109,7 +109,7 @@ func restBackup(b table.Backup) *rest.Backup {
 }
 
 func listBackups(c *call, _, _ rest.None) (*rest.Backups, error) {
-	return c.cluster.ListBackups(c.Ctx)
+	return c.api.backups.ListBackups(c.Ctx)
 }
 
 // AcceptBackupDestination implements Backups.
@@ -118,7 +118,7 @@ func (n Node) AcceptBackupDestination(ctx context.Context, act audit.Act) (backu
 }
 
 func acceptBackupDestination(c *call, _, _ rest.None) (*rest.AcceptedDestination, error) {
-	accepted, err := c.cluster.AcceptBackupDestination(c.Ctx, c.session.Act())
+	accepted, err := c.api.backups.AcceptBackupDestination(c.Ctx, c.session.Act())
 	if err != nil {
 		return nil, err
 	}

@@ -24,10 +24,9 @@ import (
 // Handle, and after an error Failed (metrics.go).
 type call struct {
 	*pipeline.Call
-	api     *api
-	game    *hunt.Service
-	cluster Cluster
-	handle  func(*call) error // of the route; it parses the request, runs the handler, and responds
+	api    *api
+	game   *hunt.Service
+	handle func(*call) error // of the route; it parses the request, runs the handler, and responds
 
 	// Authorize sets these.
 	token   string          // from the Authorization header or a cookie

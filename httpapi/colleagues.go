@@ -38,7 +38,8 @@ func inviteColleague(c *call, p rest.HuntPath, in rest.NewInvitation) (*rest.Inv
 		return nil, err
 	}
 
-	t, secret, err := c.cluster.Invite(c.Ctx, c.session.Act(), in.Role, p.Hunt, name, cmp.Or(ttl, defaultInvitationTTL))
+	ttl = cmp.Or(ttl, defaultInvitationTTL)
+	t, secret, err := c.api.tokens.Invite(c.Ctx, c.session.Act(), in.Role, p.Hunt, name, ttl)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +77,7 @@ func acceptInvitation(c *call, _ rest.None, in rest.Acceptance) (*rest.AcceptedI
 	if len(in.Nonce) < minSessionKey {
 		return nil, problem.Invalid("nonce", "must have at least %d random characters", minSessionKey)
 	}
-	t, secret, err := c.cluster.AcceptInvitation(c.Ctx, in.Invitation, in.Nonce, in.DryRun)
+	t, secret, err := c.api.tokens.AcceptInvitation(c.Ctx, in.Invitation, in.Nonce, in.DryRun)
 	if err != nil {
 		return nil, err
 	}

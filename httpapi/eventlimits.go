@@ -14,7 +14,7 @@ import (
 	"cairn/httpapi/internal/pipeline"
 )
 
-// servingInterval is the time between checks of Cluster.Serving while streams are open.
+// servingInterval is the time between checks of Health.Serving while streams are open.
 const servingInterval = time.Second
 
 // Reasons for the end of a stream, the label of their metric.
@@ -30,6 +30,7 @@ const (
 // should no longer serve them.
 type eventStreams struct {
 	cfg    Config
+	health Health
 	game   *hunt.Service
 	closed *prometheus.CounterVec
 
@@ -39,7 +40,7 @@ type eventStreams struct {
 }
 
 func newEventStreams(cfg Config, service *hunt.Service) *eventStreams {
-	s := &eventStreams{cfg: cfg, game: service}
+	s := &eventStreams{cfg: cfg, health: cfg.Cluster, game: service}
 	s.closed = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "cairn_event_streams_closed_total", Help: "Event streams that ended, by reason.",
 	}, []string{"reason"})
@@ -93,7 +94,7 @@ func (s *eventStreams) admit(c *call) (release func(), err error) {
 }
 
 func (s *eventStreams) serving() error {
-	err := s.cfg.Cluster.Serving()
+	err := s.health.Serving()
 	if s.cfg.Stopping.Err() != nil {
 		err = pipeline.ErrStopping
 	}

@@ -21,11 +21,11 @@ type KeyRotator interface {
 }
 
 func getKeys(c *call, _, _ rest.None) (*rest.Keys, error) {
-	return c.cluster.KeyStatus(c.Ctx)
+	return c.api.keys.KeyStatus(c.Ctx)
 }
 
 func rotateKeys(c *call, _ rest.None, in rest.NewRotation) (*rest.Rotation, error) {
-	return c.cluster.RotateKeys(c.Ctx, c.session.Act(), in.TeamTokens)
+	return c.api.keys.RotateKeys(c.Ctx, c.session.Act(), in.TeamTokens)
 }
 
 // RotateKeys implements KeyRotator.

@@ -53,7 +53,7 @@ func listLostFiles(c *call, p rest.Page, _ rest.None) (*rest.LostFiles, error) {
 		}
 	}
 
-	files, more, err := c.cluster.LostFiles(c.Ctx, after)
+	files, more, err := c.api.lostFiles.LostFiles(c.Ctx, after)
 	if err != nil {
 		return nil, err
 	}
@@ -90,5 +90,5 @@ func repairFile(c *call, params rest.RepairFileParams, in io.Reader) (*rest.None
 
 	ctx, cancel := c.afterUpload(repairTimeout)
 	defer cancel()
-	return nil, c.cluster.RepairFile(ctx, c.session.Act(), params.Hunt, content)
+	return nil, c.api.lostFiles.RepairFile(ctx, c.session.Act(), params.Hunt, content)
 }

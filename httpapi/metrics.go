@@ -29,18 +29,25 @@ var outcomes = []string{
 	outcomeInternal,
 }
 
+// GuessCounter feeds the cluster's history.
+type GuessCounter interface {
+	// CountGuess and CountFailedGuess add a guess that this node has served to the history. They do not block.
+	CountGuess(took time.Duration)
+	CountFailedGuess()
+}
+
 // gameMetrics holds the metrics of submissions and leaderboards. No label contains an id. Every series is exported
 // from the start.
 type gameMetrics struct {
 	verdicts    [view.Verdicts]prometheus.Counter
 	submissions map[string]prometheus.Observer // by outcome
 	boards      *prometheus.CounterVec
-	cluster     Operator // its history counts submissions too
+	history     GuessCounter
 }
 
-func newMetrics(reg prometheus.Registerer, cluster Operator) *gameMetrics {
+func newMetrics(reg prometheus.Registerer, history GuessCounter) *gameMetrics {
 	m := &gameMetrics{
-		cluster:     cluster,
+		history:     history,
 		submissions: map[string]prometheus.Observer{},
 		boards: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "cairn_board_cache_total", Help: "Leaderboard requests by cache result.",
@@ -84,9 +91,9 @@ func (m *gameMetrics) submitted(s *view.Submission, err error, inBatch bool, too
 
 	if s != nil {
 		m.verdicts[s.Verdict].Inc()
-		m.cluster.CountGuess(took)
+		m.history.CountGuess(took)
 	} else if outcome != outcomeRejected {
-		m.cluster.CountFailedGuess()
+		m.history.CountFailedGuess()
 	}
 	m.submissions[outcome].Observe(took.Seconds())
 }

@@ -28,7 +28,7 @@ import (
 // Node adapts a cluster.Node and its game service to Cluster.
 type Node struct {
 	*cluster.Node
-	*auth.Service // that of Node.Auth; it implements most of Tokens
+	*auth.Service // that of Node.Auth; it implements Sessions and Tokens
 	Hunts         *hunt.Service
 }
 
@@ -37,12 +37,12 @@ var _ Cluster = Node{}
 // Game implements Cluster.
 func (n Node) Game() *hunt.Service { return n.Hunts }
 
-// Authenticate implements Tokens.
+// Authenticate implements Authenticator.
 func (n Node) Authenticate(ctx context.Context, token string) (*access.Principal, error) {
 	return gamePrincipal(n.Auth().Authenticate(ctx, token))
 }
 
-// AuthenticateStale implements Tokens.
+// AuthenticateStale implements Authenticator.
 func (n Node) AuthenticateStale(ctx context.Context, token string) (*access.Principal, error) {
 	return gamePrincipal(n.Auth().AuthenticateStale(ctx, token))
 }
@@ -77,7 +77,7 @@ func (n Node) Routing(context.Context) (*rest.Routing, error) {
 	return out, nil
 }
 
-// LeaderName implements Operator.
+// LeaderName implements Leaders.
 func (n Node) LeaderName(hunt fsm.HuntRef, team fsm.TeamID) (name string, local bool) {
 	return n.Admin().LeaderName(hunt, team)
 }
@@ -466,7 +466,7 @@ func restSnapshot(s *table.Snapshot) rest.Snapshot {
 	}
 }
 
-// Live and Ready implement Operator.
+// Live and Ready implement Health.
 func (n Node) Live() []rest.Check  { return restChecks(n.Node.Live()) }
 func (n Node) Ready() []rest.Check { return restChecks(n.Node.Ready()) }
 

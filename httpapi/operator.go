@@ -1,9 +1,11 @@
 package httpapi
 
 import (
+	"context"
 	"net/url"
 
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/httpapi/rest"
 )
 
@@ -25,16 +27,48 @@ var operatorRoutes = []route{
 	bind(rest.FinalizeUpgrade, finalizeUpgrade),
 }
 
+// Operator inspects and operates the cluster.
+type Operator interface {
+	Routing(ctx context.Context) (*rest.Routing, error)
+	// Cluster and Partitions need the controller's leader, unless c is Stale: then they fall
+	// back to this node's own view, and set Local.
+	Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
+	Partitions(ctx context.Context, c Consistency) (*rest.Partitions, error)
+	// History returns this node's copy of the cluster's last minutes. If c is Stale and the controller's leader is
+	// out of reach, it sets Local.
+	History(ctx context.Context, c Consistency) (*rest.ClusterHistory, error)
+	Snapshots(ctx context.Context) (*rest.Snapshots, error)
+	// Drain, Undrain, Leave and Remove set the admin state of a node, named by its id, a prefix of
+	// its id or its name. They return the node immediately; the change proceeds in the background.
+	Drain(ctx context.Context, act audit.Act, node string) (*rest.Node, error)
+	Undrain(ctx context.Context, act audit.Act, node string) (*rest.Node, error)
+	Leave(ctx context.Context, act audit.Act, node string) (*rest.Node, error)
+	Remove(ctx context.Context, act audit.Act, node string) (*rest.Node, error)
+	// Transfer transfers a partition's leadership to a voter and waits until it leads.
+	Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID, to string) (*rest.Partition, error)
+	// Split moves the slots from at upward into a new partition. It is idempotent.
+	Split(ctx context.Context, act audit.Act, p fsm.PartitionID, at fsm.Slot) (*rest.Split, error)
+	// Recover performs unsafe recovery of the named partitions without a quorum, or of all of
+	// them: each continues from a surviving replica, or is recreated empty. Unless accept is set,
+	// it only returns the plan.
+	Recover(ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error)
+	// FinalizeUpgrade raises the feature level to what all members support.
+	FinalizeUpgrade(ctx context.Context, act audit.Act) (*rest.Finalized, error)
+	// CheckConsistency compares the replicas of the named partitions, or of all, at one index of each
+	// partition's log.
+	CheckConsistency(ctx context.Context, partitions []fsm.PartitionID) (*rest.ConsistencyCheck, error)
+}
+
 func getRouting(c *call, _, _ rest.None) (*rest.Routing, error) {
-	return c.cluster.Routing(c.Ctx)
+	return c.api.operator.Routing(c.Ctx)
 }
 
 func listSnapshots(c *call, _, _ rest.None) (*rest.Snapshots, error) {
-	return c.cluster.Snapshots(c.Ctx)
+	return c.api.operator.Snapshots(c.Ctx)
 }
 
 func getCluster(c *call, _ rest.Read, _ rest.None) (*rest.Cluster, error) {
-	cl, err := c.cluster.Cluster(c.Ctx, c.consistency)
+	cl, err := c.api.operator.Cluster(c.Ctx, c.consistency)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +76,7 @@ func getCluster(c *call, _ rest.Read, _ rest.None) (*rest.Cluster, error) {
 }
 
 func getClusterHistory(c *call, _ rest.Read, _ rest.None) (*rest.ClusterHistory, error) {
-	history, err := c.cluster.History(c.Ctx, c.consistency)
+	history, err := c.api.operator.History(c.Ctx, c.consistency)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +84,7 @@ func getClusterHistory(c *call, _ rest.Read, _ rest.None) (*rest.ClusterHistory,
 }
 
 func listNodes(c *call, _ rest.Read, _ rest.None) (*rest.Nodes, error) {
-	cl, err := c.cluster.Cluster(c.Ctx, c.consistency)
+	cl, err := c.api.operator.Cluster(c.Ctx, c.consistency)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +92,7 @@ func listNodes(c *call, _ rest.Read, _ rest.None) (*rest.Nodes, error) {
 }
 
 func listPartitions(c *call, _ rest.Read, _ rest.None) (*rest.Partitions, error) {
-	parts, err := c.cluster.Partitions(c.Ctx, c.consistency)
+	parts, err := c.api.operator.Partitions(c.Ctx, c.consistency)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +106,7 @@ func (c *call) verifyForView(local *rest.LocalView) error {
 	if c.consistency != Stale || local != nil {
 		return nil
 	}
-	_, err := c.cluster.Authenticate(c.Ctx, c.token)
+	_, err := c.api.authenticator.Authenticate(c.Ctx, c.token)
 	return err
 }
 
@@ -85,43 +119,43 @@ func (c *call) nodeName(node string) string {
 }
 
 func drainNode(c *call, p rest.NodePath, _ rest.None) (*rest.Node, error) {
-	return c.cluster.Drain(c.Ctx, c.session.Act(), c.nodeName(p.Node))
+	return c.api.operator.Drain(c.Ctx, c.session.Act(), c.nodeName(p.Node))
 }
 
 func undrainNode(c *call, p rest.NodePath, _ rest.None) (*rest.Node, error) {
-	return c.cluster.Undrain(c.Ctx, c.session.Act(), c.nodeName(p.Node))
+	return c.api.operator.Undrain(c.Ctx, c.session.Act(), c.nodeName(p.Node))
 }
 
 func decommissionNode(c *call, p rest.NodePath, _ rest.None) (*rest.Node, error) {
-	return c.cluster.Leave(c.Ctx, c.session.Act(), c.nodeName(p.Node))
+	return c.api.operator.Leave(c.Ctx, c.session.Act(), c.nodeName(p.Node))
 }
 
 func removeNode(c *call, p rest.RemoveNodeParams, _ rest.None) (*rest.Node, error) {
 	if !p.Force {
 		return nil, fsm.Errorf(fsm.Invalid, "removing a dead node needs ?force=true; a live one leaves: POST …/leave")
 	}
-	return c.cluster.Remove(c.Ctx, c.session.Act(), c.nodeName(p.Node))
+	return c.api.operator.Remove(c.Ctx, c.session.Act(), c.nodeName(p.Node))
 }
 
 func splitPartition(c *call, p rest.PartitionPath, in rest.NewSplit) (*rest.Split, error) {
-	return c.cluster.Split(c.Ctx, c.session.Act(), p.Partition, in.At)
+	return c.api.operator.Split(c.Ctx, c.session.Act(), p.Partition, in.At)
 }
 
 func transferLeadership(c *call, p rest.PartitionPath, in rest.NewLeader) (*rest.Partition, error) {
 	if in.To == "" {
 		return nil, fsm.Errorf(fsm.Invalid, "to must name a node")
 	}
-	return c.cluster.Transfer(c.Ctx, c.session.Act(), p.Partition, in.To)
+	return c.api.operator.Transfer(c.Ctx, c.session.Act(), p.Partition, in.To)
 }
 
 func recoverPartitions(c *call, _ rest.None, in rest.Recover) (*rest.Recoveries, error) {
-	return c.cluster.Recover(c.Ctx, c.session.Act(), in.Partitions, in.AcceptLoss)
+	return c.api.operator.Recover(c.Ctx, c.session.Act(), in.Partitions, in.AcceptLoss)
 }
 
 func checkConsistency(c *call, _ rest.None, in rest.NewConsistencyCheck) (*rest.ConsistencyCheck, error) {
-	return c.cluster.CheckConsistency(c.Ctx, in.Partitions)
+	return c.api.operator.CheckConsistency(c.Ctx, in.Partitions)
 }
 
 func finalizeUpgrade(c *call, _, _ rest.None) (*rest.Finalized, error) {
-	return c.cluster.FinalizeUpgrade(c.Ctx, c.session.Act())
+	return c.api.operator.FinalizeUpgrade(c.Ctx, c.session.Act())
 }

@@ -150,7 +150,7 @@ func (c *call) changeOwner(ctx context.Context, cmd *catalog.UpdateOwner) error 
 	if err != nil || cmd.Suspended == catalog.Unset {
 		return err
 	}
-	return c.cluster.AwaitRevocation(ctx)
+	return c.api.tokens.AwaitRevocation(ctx)
 }
 
 // deleteOwnerTimeout bounds the deletion of all hunts of an owner.
@@ -197,7 +197,7 @@ func (c *call) createCreator(in auth.NewCreator) (t catalog.Token, secret string
 			return t, "", err
 		}
 	}
-	return c.cluster.CreateCreator(c.Ctx, c.session.Act(), in)
+	return c.api.tokens.CreateCreator(c.Ctx, c.session.Act(), in)
 }
 
 func inviteOwner(c *call, _ rest.None, in rest.NewOwnerInvitation) (*rest.Invitation, error) {
@@ -222,7 +222,7 @@ func attachInvitation(c *call, _ rest.None, in rest.Attachment) (*rest.Token, er
 	if !c.Principal.IsCreator() {
 		return nil, fsm.Errorf(fsm.Forbidden, "only a creator can attach an invitation; accept it for a token instead")
 	}
-	t, err := c.cluster.AttachInvitation(c.Ctx, c.Principal.Owner, in.Invitation)
+	t, err := c.api.tokens.AttachInvitation(c.Ctx, c.Principal.Owner, in.Invitation)
 	if err != nil {
 		return nil, err
 	}
@@ -235,7 +235,7 @@ func transferHunt(c *call, _ rest.HuntPath, in rest.NewOwner) (*rest.Hunt, error
 	}
 	v, err := c.game.Hunts.Transfer(c.Ctx, c.session, *in.Owner)
 	if err == nil {
-		err = c.cluster.AwaitRevocation(c.Ctx)
+		err = c.api.tokens.AwaitRevocation(c.Ctx)
 	}
 	return c.changedHunt(v, err)
 }

@@ -21,12 +21,23 @@ var publicRoutes = []route{
 	bindWriter(rest.GetHuntSchema, getHuntSchema),
 }
 
+// Health is the state of this node.
+type Health interface {
+	// Live and Ready return all checks.
+	Live() []rest.Check
+	Ready() []rest.Check
+	// Serving returns an error if clients should move their event streams to another node.
+	Serving() error
+	// SetHostReplaced sets or clears this node's warning that a proxy replaces the Host header. It does not block.
+	SetHostReplaced(replaced bool)
+}
+
 func checkLiveness(c *call, _ rest.CheckParams, _ rest.None) error {
-	return writeChecks(c.W, c.R, c.cluster.Live())
+	return writeChecks(c.W, c.R, c.api.health.Live())
 }
 
 func checkReadiness(c *call, _ rest.CheckParams, _ rest.None) error {
-	return writeChecks(c.W, c.R, c.cluster.Ready())
+	return writeChecks(c.W, c.R, c.api.health.Ready())
 }
 
 // writeChecks responds with 200 if all checks pass, and otherwise with 503. Failures and
@@ -82,7 +93,7 @@ func (a *api) authorizeMetrics(c *call) error {
 	if err := c.Charge(nil); err != nil {
 		return err
 	}
-	who, err := a.Cluster.AuthenticateStale(c.Ctx, token)
+	who, err := a.authenticator.AuthenticateStale(c.Ctx, token)
 	if err != nil {
 		return err
 	}

@@ -150,6 +150,17 @@ type api struct {
 	templates func() (rest.Templates, error) // reads them on first use
 
 	guesses *pipeline.MessageRoute // of those that arrive on sockets
+
+	// The parts of Config.Cluster.
+	authenticator Authenticator
+	sessions      Sessions
+	tokens        Tokens
+	leaders       Leaders
+	health        Health
+	operator      Operator
+	keys          KeyRotator
+	backups       Backups
+	lostFiles     LostFiles
 }
 
 // Handler serves the API.
@@ -188,10 +199,20 @@ func New(cfg Config) *Handler {
 		scrape:    metrics.Handler(cfg.Registry),
 		metrics:   newMetrics(cfg.Registry, cfg.Cluster),
 		templates: sync.OnceValues(func() (rest.Templates, error) { return loadTemplates(cfg.Templates) }),
+
+		authenticator: cfg.Cluster,
+		sessions:      cfg.Cluster,
+		tokens:        cfg.Cluster,
+		leaders:       cfg.Cluster,
+		health:        cfg.Cluster,
+		operator:      cfg.Cluster,
+		keys:          cfg.Cluster,
+		backups:       cfg.Cluster,
+		lostFiles:     cfg.Cluster,
 	}
 	a.site.Confirmed = func() string { return a.siteSettings().PublicURL }
 	a.geocoder = geocoder.New(cmp.Or(cfg.Geocoder, geocoder.OpenStreetMap), cfg.Version, a.site.LinkURL)
-	a.hostCheck = site.NewHostCheck(a.site, cfg.Cluster.SetHostReplaced)
+	a.hostCheck = site.NewHostCheck(a.site, a.health.SetHostReplaced)
 	a.events = newEventStreams(cfg, a.game)
 	table := routes(a)
 	a.document = sync.OnceValue(a.openAPI)
@@ -233,7 +254,7 @@ func (a *api) serve(p *pipeline.Pipeline, table []route) http.Handler {
 func (a *api) router(p *pipeline.Pipeline, table []route) http.Handler {
 	return p.Router(show.List(table, func(rt *route) pipeline.Route {
 		begin := func(c *pipeline.Call) pipeline.Handler {
-			return &call{Call: c, api: a, game: a.game, cluster: a.Cluster, handle: rt.handle}
+			return &call{Call: c, api: a, game: a.game, handle: rt.handle}
 		}
 		return pipeline.Route{Operation: rt.Operation, Page: rt.page, Begin: begin}
 	}))

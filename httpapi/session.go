@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
@@ -27,6 +28,20 @@ var sessionRoutes = []route{
 
 var errShortSessionKey = problem.Invalid(rest.SessionKeyHeader,
 	"must have at least %d random characters", minSessionKey)
+
+// Sessions signs staff in and out.
+type Sessions interface {
+	// CreateSession returns the secret of a new session of the token with the given id.
+	CreateSession(ctx context.Context, token string, keyHash [32]byte) (string, error)
+	// SignIn returns the secret of a new session of an account, and the hunts that it was invited to.
+	SignIn(ctx context.Context, in auth.SignIn) (string, []fsm.HuntID, error)
+	// RevokeSession ends a session on all nodes. It ignores any other secret.
+	RevokeSession(ctx context.Context, secret string) error
+	// PermanentAdmins returns the admin tokens that never expire.
+	PermanentAdmins(ctx context.Context) ([]catalog.Token, error)
+	// DeriveKey returns a secret for a purpose, which is the same on all nodes.
+	DeriveKey(purpose string) []byte
+}
 
 func checkOrigin(c *call) error { return c.api.site.CheckOrigin(c.R) }
 
@@ -152,7 +167,7 @@ func (a *api) signingIn(c *call, secret string) (*access.Principal, error) {
 
 	// A session belongs to a token. The secret has none of its own, so it stands for the oldest admin token that does
 	// not expire. A cluster always has such a token.
-	tokens, err := c.cluster.PermanentAdmins(c.Ctx)
+	tokens, err := c.api.sessions.PermanentAdmins(c.Ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -175,10 +190,10 @@ func (a *api) replaceSession(c *call, who *access.Principal) (secret string, err
 		return "", err
 	}
 
-	if err := a.Cluster.RevokeSession(c.Ctx, c.cookies().get(cookieOf(who))); err != nil {
+	if err := a.sessions.RevokeSession(c.Ctx, c.cookies().get(cookieOf(who))); err != nil {
 		return "", err
 	}
-	return a.Cluster.CreateSession(c.Ctx, who.Token, c.keyHash())
+	return a.sessions.CreateSession(c.Ctx, who.Token, c.keyHash())
 }
 
 func signOut(c *call, p rest.SessionParams, _ rest.None) (*rest.None, error) {
@@ -190,7 +205,7 @@ func signOut(c *call, p rest.SessionParams, _ rest.None) (*rest.None, error) {
 	jar := c.cookies()
 	for _, name := range jar.selected(hunt) {
 		// After an error the cookie stays, so that the client can try again.
-		if err := c.cluster.RevokeSession(c.Ctx, jar.get(name)); err != nil {
+		if err := c.api.sessions.RevokeSession(c.Ctx, jar.get(name)); err != nil {
 			return nil, err
 		}
 		jar.set(name, "")

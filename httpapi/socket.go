@@ -362,7 +362,7 @@ func (s *socket) authorize(ctx context.Context) (_ *access.Session, err error) {
 	case auth.IsSession(s.token): // a session may write only with the checks of a request
 		err = errNotAToken
 	default:
-		request.Who, err = s.api.Cluster.Authenticate(ctx, s.token)
+		request.Who, err = s.api.authenticator.Authenticate(ctx, s.token)
 	}
 	if err != nil {
 		return nil, err

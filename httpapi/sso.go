@@ -56,7 +56,8 @@ func signInBrowser(c *call) sso.Browser {
 	if origin := c.R.Header.Get("Origin"); origin != "" && c.R.Context().Value(adminPortKey{}) != nil {
 		base = origin + c.api.site.Prefix
 	}
-	return sso.Browser{Key: c.cluster.DeriveKey(fmt.Sprintf("sign-in/%x", c.keyHash())), RedirectURL: base + signInPath}
+	key := c.api.sessions.DeriveKey(fmt.Sprintf("sign-in/%x", c.keyHash()))
+	return sso.Browser{Key: key, RedirectURL: base + signInPath}
 }
 
 func startSignIn(c *call, _ rest.None, in rest.SignInOptions) (*rest.SignInRedirect, error) {
@@ -76,7 +77,7 @@ func finishSignIn(c *call, _ rest.None, in rest.SignInCode) (*rest.SignedIn, err
 		return nil, err
 	}
 
-	secret, hunts, err := c.cluster.SignIn(c.Ctx, auth.SignIn{
+	secret, hunts, err := c.api.sessions.SignIn(c.Ctx, auth.SignIn{
 		Account:    person.Account,
 		Name:       person.Name,
 		Role:       person.Role,
@@ -88,13 +89,13 @@ func finishSignIn(c *call, _ rest.None, in rest.SignInCode) (*rest.SignedIn, err
 	if err != nil {
 		return nil, withDoubt(err, person.Doubt)
 	}
-	who, err := c.cluster.Authenticate(c.Ctx, secret)
+	who, err := c.api.authenticator.Authenticate(c.Ctx, secret)
 	if err != nil {
 		return nil, err
 	}
 
 	// The previous session is revoked last, so that a rejected sign-in leaves the browser signed in as it was.
-	if err := c.cluster.RevokeSession(c.Ctx, c.cookies().get(staffCookie)); err != nil {
+	if err := c.api.sessions.RevokeSession(c.Ctx, c.cookies().get(staffCookie)); err != nil {
 		return nil, err
 	}
 	c.cookies().set(staffCookie, secret)

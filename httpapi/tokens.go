@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"context"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/show"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller/catalog"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
@@ -26,6 +29,29 @@ var tokenRoutes = []route{
 	bind(rest.CreateToken, createToken),
 	bind(rest.ListTokens, listTokens),
 	bind(rest.RevokeToken, revokeToken),
+}
+
+// Tokens manages the tokens of staff and of joining nodes.
+type Tokens interface {
+	CreateToken(ctx context.Context, act audit.Act, in auth.NewToken) (catalog.Token, string, error)
+	// Invite returns the secret of an invitation, which AcceptInvitation exchanges for that of a token.
+	Invite(
+		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
+	) (catalog.Token, string, error)
+	AcceptInvitation(ctx context.Context, secret, nonce string, dryRun bool) (catalog.Token, string, error)
+	RevokeToken(ctx context.Context, act audit.Act, id string) error
+	// CreateCreator returns the secret of a creator's token or invitation.
+	CreateCreator(ctx context.Context, act audit.Act, in auth.NewCreator) (catalog.Token, string, error)
+	// AttachInvitation accepts the invitation to a hunt for an owner.
+	AttachInvitation(ctx context.Context, owner, secret string) (catalog.Token, error)
+	// AwaitRevocation returns once no node authenticates by a state that is older than this node's.
+	AwaitRevocation(ctx context.Context) error
+	// HuntTokens returns the tokens whose scope is one hunt.
+	HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]catalog.Token, error)
+	// ListTokens returns up to limit tokens with ids greater than after, in order.
+	ListTokens(ctx context.Context, after string, limit int) ([]catalog.Token, error)
+	// TokensCreatedBy yields the tokens that end with one of the given ones.
+	TokensCreatedBy(ids []string) iter.Seq[catalog.Token]
 }
 
 func cleanTokenName(typed string) (string, error) {
@@ -50,7 +76,7 @@ func createDelegated(c *call, role string, in rest.NewHuntToken) (*rest.TokenCre
 		return nil, err
 	}
 	token := auth.NewToken{Role: role, Name: name, Hunt: c.session.Ref().ID, TTL: ttl}
-	t, secret, err := c.cluster.CreateToken(c.Ctx, c.session.Act(), token)
+	t, secret, err := c.api.tokens.CreateToken(c.Ctx, c.session.Act(), token)
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +85,7 @@ func createDelegated(c *call, role string, in rest.NewHuntToken) (*rest.TokenCre
 
 // delegatedTokens returns the hunt's dependent tokens of the roles by id, which is the order of their creation.
 func delegatedTokens(c *call, roles ...string) ([]catalog.Token, error) {
-	all, err := c.cluster.HuntTokens(c.Ctx, c.session.Ref().ID)
+	all, err := c.api.tokens.HuntTokens(c.Ctx, c.session.Ref().ID)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +132,7 @@ func revokeDelegated(c *call, id string, roles ...string) error {
 	if invited && tokens[i].Role == access.RoleOrganizer && id != who.Token {
 		return fsm.Errorf(fsm.Forbidden, "an invited organizer cannot revoke another; ask the person who invited you")
 	}
-	return c.cluster.RevokeToken(c.Ctx, c.session.Act(), id)
+	return c.api.tokens.RevokeToken(c.Ctx, c.session.Act(), id)
 }
 
 func createJudge(c *call, _ rest.HuntPath, in rest.NewHuntToken) (*rest.TokenCreated, error) {
@@ -154,7 +180,7 @@ func createToken(c *call, _ rest.None, in rest.NewToken) (*rest.TokenCreated, er
 	if in.Role == access.RoleCreator {
 		t, secret, err = c.createCreator(auth.NewCreator{Owner: in.Owner, Name: in.Name, TTL: ttl})
 	} else {
-		t, secret, err = c.cluster.CreateToken(c.Ctx, c.session.Act(), auth.NewToken{
+		t, secret, err = c.api.tokens.CreateToken(c.Ctx, c.session.Act(), auth.NewToken{
 			Role: in.Role, Name: in.Name, Hunt: in.Hunt, Owner: in.Owner, TTL: ttl, Uses: in.Uses,
 		})
 	}
@@ -229,7 +255,7 @@ func listTokens(c *call, p rest.Page, _ rest.None) (*rest.Tokens, error) {
 	if err != nil {
 		return nil, err
 	}
-	tokens, err := c.cluster.ListTokens(c.Ctx, from, p.PageSize+1)
+	tokens, err := c.api.tokens.ListTokens(c.Ctx, from, p.PageSize+1)
 	if err != nil {
 		return nil, err
 	}
@@ -257,7 +283,7 @@ func (c *call) countDependents(tokens []catalog.Token) map[string]*rest.Dependen
 
 	visited := len(tokens)
 	ids := show.List(tokens, func(t *catalog.Token) string { return t.ID })
-	for t := range c.cluster.TokensCreatedBy(ids) {
+	for t := range c.api.tokens.TokensCreatedBy(ids) {
 		visited++
 		if counts[t.Creator] == nil {
 			counts[t.Creator] = &rest.Dependents{}
@@ -275,5 +301,5 @@ func (c *call) countDependents(tokens []catalog.Token) map[string]*rest.Dependen
 }
 
 func revokeToken(c *call, p rest.TokenPath, _ rest.None) (*rest.None, error) {
-	return nil, c.cluster.RevokeToken(c.Ctx, c.session.Act(), p.ID)
+	return nil, c.api.tokens.RevokeToken(c.Ctx, c.session.Act(), p.ID)
 }

@@ -18,7 +18,7 @@ import (
 	"cairn/fsm/feature"
 )
 
-// Cluster implements httpapi.Cluster. The engine's Fault and Calls also cover the
+// Cluster implements httpapi.Operator. The engine's Fault and Calls also cover the
 // stubs, by method name.
 type Cluster struct {
 	*hunttest.Engine
@@ -78,7 +78,7 @@ func NewAt(level feature.Level, conf hunt.Config) *Cluster {
 // Game implements httpapi.Cluster.
 func (c *Cluster) Game() *hunt.Service { return c.game }
 
-// Serving implements httpapi.Cluster. It fails if Fault does.
+// Serving implements httpapi.Health. It fails if Fault does.
 func (c *Cluster) Serving() error { return c.Begin(context.Background(), "Serving") }
 
 // Record adds an act to the audit log, as the service that a stub stands for would.

@@ -28,7 +28,7 @@ import (
 
 var errToken = fsm.Errorf(fsm.Unauthenticated, "the token is not valid")
 
-// Authenticate implements httpapi.Tokens.
+// Authenticate implements httpapi.Authenticator.
 func (c *Cluster) Authenticate(ctx context.Context, token string) (*access.Principal, error) {
 	if err := c.Begin(ctx, "Authenticate"); err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (c *Cluster) Authenticate(ctx context.Context, token string) (*access.Princ
 	}, nil
 }
 
-// AuthenticateStale implements httpapi.Tokens.
+// AuthenticateStale implements httpapi.Authenticator.
 func (c *Cluster) AuthenticateStale(ctx context.Context, token string) (*access.Principal, error) {
 	return c.Authenticate(ctx, token)
 }
@@ -154,7 +154,7 @@ func (c *Cluster) HuntTokens(ctx context.Context, hunt fsm.HuntID) ([]catalog.To
 	return c.findTokens(math.MaxInt, func(t *catalog.Token) bool { return t.Hunt == hunt }), nil
 }
 
-// PermanentAdmins implements httpapi.Tokens.
+// PermanentAdmins implements httpapi.Sessions.
 func (c *Cluster) PermanentAdmins(ctx context.Context) ([]catalog.Token, error) {
 	if err := c.Begin(ctx, "ListTokens"); err != nil {
 		return nil, err
@@ -245,7 +245,7 @@ type session struct {
 	keyHash [32]byte
 }
 
-// CreateSession implements httpapi.Tokens.
+// CreateSession implements httpapi.Sessions.
 func (c *Cluster) CreateSession(_ context.Context, id string, keyHash [32]byte) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -259,7 +259,7 @@ func (c *Cluster) CreateSession(_ context.Context, id string, keyHash [32]byte) 
 	return "", errToken
 }
 
-// SignIn implements httpapi.Tokens, without invitations, and with a new token each time.
+// SignIn implements httpapi.Sessions, without invitations, and with a new token each time.
 func (c *Cluster) SignIn(ctx context.Context, in auth.SignIn) (string, []fsm.HuntID, error) {
 	t, _, err := c.CreateToken(ctx, audit.Act{},
 		auth.NewToken{Role: in.Role, Name: in.Name, TTL: auth.AccountSessionLifetime})
@@ -270,10 +270,10 @@ func (c *Cluster) SignIn(ctx context.Context, in auth.SignIn) (string, []fsm.Hun
 	return secret, nil, err
 }
 
-// DeriveKey implements httpapi.Tokens.
+// DeriveKey implements httpapi.Sessions.
 func (c *Cluster) DeriveKey(purpose string) []byte { return []byte(purpose) }
 
-// RevokeSession implements httpapi.Tokens.
+// RevokeSession implements httpapi.Sessions.
 func (c *Cluster) RevokeSession(_ context.Context, secret string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -283,7 +283,7 @@ func (c *Cluster) RevokeSession(_ context.Context, secret string) error {
 
 const nodeID = "01J0000000000000000000000A"
 
-// SetHostReplaced implements httpapi.Operator.
+// SetHostReplaced implements httpapi.Health.
 func (*Cluster) SetHostReplaced(bool) {}
 
 // LocalNode is the name by which SetLeader makes the node itself the leader.
@@ -292,7 +292,7 @@ const LocalNode = "local"
 // SetLeader sets the name that LeaderName returns for every team. At first it is empty.
 func (c *Cluster) SetLeader(name string) { c.leader.Store(name) }
 
-// LeaderName implements httpapi.Operator.
+// LeaderName implements httpapi.Leaders.
 func (c *Cluster) LeaderName(fsm.HuntRef, fsm.TeamID) (name string, local bool) {
 	name, _ = c.leader.Load().(string)
 	return name, name == LocalNode
@@ -436,10 +436,10 @@ func (c *Cluster) History(ctx context.Context, _ engine.Consistency) (*rest.Clus
 	}, c.Begin(ctx, "History")
 }
 
-// CountGuess implements httpapi.Operator.
+// CountGuess implements httpapi.GuessCounter.
 func (*Cluster) CountGuess(time.Duration) {}
 
-// CountFailedGuess implements httpapi.Operator.
+// CountFailedGuess implements httpapi.GuessCounter.
 func (*Cluster) CountFailedGuess() {}
 
 // Snapshots implements httpapi.Operator.
@@ -449,10 +449,10 @@ func (c *Cluster) Snapshots(ctx context.Context) (*rest.Snapshots, error) {
 	}}, c.Begin(ctx, "Snapshots")
 }
 
-// Live implements httpapi.Operator.
+// Live implements httpapi.Health.
 func (c *Cluster) Live() []rest.Check { return []rest.Check{{Name: "process", OK: true}} }
 
-// Ready implements httpapi.Operator.
+// Ready implements httpapi.Health.
 func (c *Cluster) Ready() []rest.Check {
 	return []rest.Check{
 		{Name: "controller", OK: true},
