@@ -96,7 +96,12 @@ func runTeamImport(
 	file.options.Choices = choices
 	file.options.FirstStart = flags.firstStart
 	file.options.MonthFirst = flags.monthFirst
-	list, err := readForHunt(ctx, c, hunt, file)
+	h, err := client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: hunt}, nil)
+	if err != nil {
+		return err
+	}
+	file.useHunt(rosterHunt(h), h.TimeZone)
+	list, err := file.read(ctx)
 	if err != nil {
 		return err
 	}
@@ -105,7 +110,7 @@ func runTeamImport(
 		return err
 	}
 
-	isRevision, err := compareWithTeams(ctx, c, hunt, file, list, flags)
+	isRevision, err := compareWithTeams(ctx, c, h, file, list, flags)
 	if err != nil {
 		return err
 	}
@@ -135,22 +140,8 @@ func runTeamImport(
 	return importTeams(ctx, a, c, hunt, list.Rows, teams)
 }
 
-// readForHunt reads a list of entrants. Unless that has only names and ids, it may refer to the hunt, so it is read
-// again with the hunt's divisions, categories and start.
-func readForHunt(ctx context.Context, c *client.Client, id fsm.HuntID, file *teamFile) (*rest.TeamImport, error) {
-	list, err := file.read(ctx)
-	if err != nil {
-		return nil, err
-	}
-	mayRefer := func(c rest.ImportColumn) bool { return c.Meaning != schema.ID && c.Meaning != schema.TeamName }
-	if !slices.ContainsFunc(list.Columns, mayRefer) {
-		return list, nil
-	}
-
-	h, err := client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: id}, nil)
-	if err != nil {
-		return nil, err
-	}
+// rosterHunt returns what a list of entrants may refer to in a hunt.
+func rosterHunt(h *rest.Hunt) roster.Hunt {
 	hunt := roster.Hunt{StartsAt: h.StartsAt, EndsAt: h.EndsAt}
 	for _, d := range h.Divisions {
 		hunt.Divisions = append(hunt.Divisions, roster.Declared{ID: d.ID, Title: d.Title})
@@ -158,8 +149,7 @@ func readForHunt(ctx context.Context, c *client.Client, id fsm.HuntID, file *tea
 	for _, category := range h.Categories {
 		hunt.Categories = append(hunt.Categories, roster.Declared{ID: category.ID, Title: category.Title})
 	}
-	file.useHunt(hunt, h.TimeZone)
-	return file.read(ctx)
+	return hunt
 }
 
 // importTeams registers teams, and prints their results in the file's order, even after an error. teams has the

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -18,7 +19,7 @@ import (
 // compareWithTeams finds the teams that the hunt already has for the rows of a list. It reports whether most rows
 // have such a team, so that the list corrects an earlier list, rather than adding a further class.
 func compareWithTeams(
-	ctx context.Context, c *client.Client, hunt fsm.HuntID,
+	ctx context.Context, c *client.Client, hunt *rest.Hunt,
 	file *teamFile, list *rest.TeamImport, flags teamImportFlags,
 ) (isRevision bool, _ error) {
 	// A list of ids and names cannot register a team twice, and programs import such lists into the largest hunts.
@@ -27,7 +28,7 @@ func compareWithTeams(
 		return false, nil
 	}
 
-	page, err := command.List(ctx, c, rest.ListTeams, rest.TeamsParams{Hunt: hunt}, 0)
+	page, err := command.List(ctx, c, rest.ListTeams, rest.TeamsParams{Hunt: hunt.ID}, 0)
 	if err != nil {
 		return false, err
 	}
@@ -37,7 +38,7 @@ func compareWithTeams(
 	}
 
 	// The list is read again, so that its divisions get the teams' spelling.
-	if slices.ContainsFunc(teams, func(t rest.NewTeam) bool { return t.Division != "" }) {
+	if respellsDivision(list.Rows, teams) {
 		file.options.Teams = teams
 		again, err := file.read(ctx)
 		if err != nil {
@@ -46,12 +47,8 @@ func compareWithTeams(
 		*list = *again
 	}
 
-	h, err := client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: hunt}, nil)
-	if err != nil {
-		return false, err
-	}
-	roster.Compare(list, hunt, teams)
-	roster.HideIDs(list, hunt, teams, h.Solo)
+	roster.Compare(list, hunt.ID, teams)
+	roster.HideIDs(list, hunt.ID, teams, hunt.Solo)
 
 	found := 0
 	for _, row := range list.Rows {
@@ -60,6 +57,17 @@ func compareWithTeams(
 		}
 	}
 	return 2*found > len(list.Rows), nil
+}
+
+// respellsDivision reports whether a row has a division of the teams in another spelling, such as "m21" for "M21".
+func respellsDivision(rows []rest.TeamImportRow, teams []rest.NewTeam) bool {
+	var spellings input.Divisions
+	for i := range teams {
+		spellings.Add(teams[i].Division)
+	}
+	return slices.ContainsFunc(rows, func(row rest.TeamImportRow) bool {
+		return spellings.Spell(row.Team.Division) != row.Team.Division
+	})
 }
 
 // questionAbout returns what the organizer must say about a row's existing team, or "".
