@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -72,7 +73,7 @@ events) and scores_changed (the list of teams, which has their scores).`,
 				if len(types) > 0 && !slices.Contains(types, e.Type) {
 					return nil
 				}
-				err := printEvent(a, e)
+				err := printEvent(a, a.Stdout, e)
 				printed++
 				if err == nil && printed == count {
 					return done
@@ -97,10 +98,10 @@ events) and scores_changed (the list of teams, which has their scores).`,
 	return a.Online(cmd)
 }
 
-func printEvent(a *command.App, e client.ServerEvent) error {
+func printEvent(a *command.App, out io.Writer, e client.ServerEvent) error {
 	if a.WantsJSON() {
-		return command.WriteJSONLine(a.Stdout, e)
+		return command.WriteJSONLine(out, e)
 	}
-	_, err := fmt.Fprintln(a.Stdout, term.Printable(fmt.Sprintf("%-11s %s", e.Type, e.Data)))
+	_, err := fmt.Fprintln(out, term.Printable(fmt.Sprintf("%-11s %s", e.Type, e.Data)))
 	return err
 }

@@ -1,6 +1,8 @@
 package organizer
 
 import (
+	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -76,13 +78,14 @@ func (o timelineOptions) save(previous, token string) error {
 
 // printTimeline prints a line for each event of a page, and for each thing that the reader must read again.
 func printTimeline(a *command.App, page *rest.HuntTimeline) (err error) {
+	out := bufio.NewWriter(a.Stdout)
 	line := func(name, id string, data any) {
 		e := client.ServerEvent{Type: name, ID: id}
 		if err == nil {
 			e.Data, err = json.Marshal(data)
 		}
 		if err == nil {
-			err = printEvent(a, e)
+			err = printEvent(a, out, e)
 		}
 	}
 
@@ -98,5 +101,5 @@ func printTimeline(a *command.App, page *rest.HuntTimeline) (err error) {
 	if page.ScoresChanged {
 		line("scores_changed", "", struct{}{})
 	}
-	return err
+	return cmp.Or(err, out.Flush())
 }

@@ -68,5 +68,8 @@ func unguarded(w io.Writer) io.Writer {
 
 // isControl reports whether r could move the cursor, begin an escape sequence, or reverse the rest of the line.
 func isControl(r rune) bool {
-	return unicode.IsControl(r) || unicode.In(r, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
+	if r <= unicode.MaxLatin1 { // nearly all output, which needs no search of tables
+		return unicode.IsControl(r)
+	}
+	return unicode.In(r, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
 }
