@@ -18,25 +18,16 @@ import (
 // maxRepairs bounds the passes over a document. One pass repairs up to 100 problems.
 const maxRepairs = 50
 
-// validDocument repairs each clue on its own, which takes linear time, and then what depends on
-// several: cycles, repeated codes and the limits of a hunt.
+// validDocument returns the hunt. If that is invalid, it repairs each clue on its own, which takes linear time, and
+// then what depends on several clues: cycles, repeated codes and the limits of a hunt.
 func (b *Builder) validDocument() (*document.Document, error) {
 	b.Doc.Description = b.finalMarkdown(decode.WholeSource, b.Doc.Description)
 
-	// A clue is checked in a document of its own, so its references to the round and other clues are set aside.
 	sizes := map[string]int{}
 	for _, c := range b.Clues {
 		b.fitLimits(c)
+		c.ensureAnswer()
 		sizes[c.Round]++
-		round := c.Round
-		unlock := c.Unlock
-		c.Round = ""
-		c.Unlock = document.Condition{}
-		if _, err := b.repair(b.documentFor(c), []*Clue{c}); err != nil {
-			return nil, err
-		}
-		c.Round = round
-		c.Unlock = unlock
 	}
 
 	b.Doc.Rounds = slices.DeleteFunc(b.Doc.Rounds, func(r document.Round) bool {
@@ -59,7 +50,46 @@ func (b *Builder) validDocument() (*document.Document, error) {
 		}
 	}
 
+	// Most sources need no repair, and so are parsed only once.
+	if valid, err := b.parse(b.Doc, b.Clues); err == nil {
+		return valid, nil
+	}
+
+	// A clue is repaired in a document of its own, so its references to the round and other clues are set aside.
+	for _, c := range b.Clues {
+		round := c.Round
+		unlock := c.Unlock
+		c.Round = ""
+		c.Unlock = document.Condition{}
+		if _, err := b.repair(b.documentFor(c), []*Clue{c}); err != nil {
+			return nil, err
+		}
+		c.Round = round
+		c.Unlock = unlock
+	}
 	return b.repair(b.Doc, b.Clues)
+}
+
+// parse puts clues into doc, and validates the result.
+func (b *Builder) parse(doc *document.Document, clues []*Clue) (*document.Document, error) {
+	doc.Clues = doc.Clues[:0]
+	for _, c := range clues {
+		c.ensureAnswer() // a repair may have removed the last answer
+		doc.Clues = append(doc.Clues, c.Clue)
+	}
+	return document.ParseContext(b.Ctx, doc.JSON())
+}
+
+// ensureAnswer leaves a clue without answers to the staff, and marks it for a review.
+func (c *Clue) ensureAnswer() {
+	if len(c.Answers) > 0 {
+		return
+	}
+	c.Answers = []answer.Answer{{Kind: answer.Staff}}
+	c.Require = 0
+	c.Review = cmp.Or(c.Review, document.ReviewNoAnswer)
+	c.Defaulted("answers")
+	c.Note("has no usable answer or position, so only staff can award it; give it an answer")
 }
 
 // documentFor returns a document without clues that has the stations of c.
@@ -132,19 +162,7 @@ var cluePath = regexp.MustCompile(`^clues\[(\d+)\]\.(\w+)(?:\[(\d+)\])?`)
 // repair makes clues the clues of doc, and removes what the parser rejects until it is valid.
 func (b *Builder) repair(doc *document.Document, clues []*Clue) (*document.Document, error) {
 	for pass := 0; b.Ctx.Err() == nil; pass++ {
-		doc.Clues = doc.Clues[:0]
-		for _, c := range clues {
-			if len(c.Answers) == 0 {
-				c.Answers = []answer.Answer{{Kind: answer.Staff}}
-				c.Require = 0
-				c.Review = cmp.Or(c.Review, document.ReviewNoAnswer)
-				c.Defaulted("answers")
-				c.Note("has no usable answer or position, so only staff can award it; give it an answer")
-			}
-			doc.Clues = append(doc.Clues, c.Clue)
-		}
-
-		valid, err := document.ParseContext(b.Ctx, doc.JSON())
+		valid, err := b.parse(doc, clues)
 		if b.Ctx.Err() != nil {
 			break
 		}
