@@ -5,6 +5,7 @@ import (
 	"compress/flate"
 	"fmt"
 	"io"
+	"sync"
 
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm/controller/catalog"
@@ -16,14 +17,19 @@ const documentPurpose = "hunt document"
 // maxInflated is the size limit, in bytes, of a document that is read from the catalog.
 const maxInflated = 20 << 20
 
+// compressors are reused, because allocating one takes a megabyte.
+var compressors = sync.Pool{New: func() any {
+	w, _ := flate.NewWriter(nil, flate.BestSpeed) // the level is valid
+	return w
+}}
+
 // SealDocument returns the form in which the catalog stores a document: deflated, then encrypted.
 // The catalog's hash covers the ciphertext, so it cannot confirm a guessed answer.
 func SealDocument(c *atrest.Cipher, raw []byte) ([]byte, error) {
 	var out bytes.Buffer
-	w, err := flate.NewWriter(&out, flate.BestSpeed)
-	if err != nil {
-		return nil, err
-	}
+	w := compressors.Get().(*flate.Writer)
+	defer compressors.Put(w)
+	w.Reset(&out)
 	if _, err := w.Write(raw); err != nil {
 		return nil, err
 	}
