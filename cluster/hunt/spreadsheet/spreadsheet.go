@@ -4,6 +4,8 @@ package spreadsheet
 import (
 	"regexp"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
@@ -26,6 +28,12 @@ var (
 // delimiter. Apostrophes that are already there get another one, so that Unescape restores the text.
 func Escape(text string, delimiter rune) string {
 	if !strings.ContainsAny(text, "-=+@＝＋－＠") {
+		return text
+	}
+
+	// Ids, codes, times and links have hyphens, but begin with a letter or a digit, and can only be one cell.
+	first, _ := utf8.DecodeRuneInString(text)
+	if (unicode.IsLetter(first) || unicode.IsDigit(first)) && !strings.ContainsAny(text, ",;\n\r") {
 		return text
 	}
 
