@@ -135,7 +135,7 @@ var imports = Scenario{
 		api(rest.ImportHunt, "name=walk.gpx").body("@walk.gpx"),
 		cli("hunt import quiz.xlsx"),
 		cli("hunt create -f hunt.json").needed(),
-		api(rest.ImportHunt, "name=quiz.csv", "hunt=h").body("@quiz.csv"),
+		api(rest.ImportHunt, "name=quiz.csv", "hunt=h", "yes=same").body("@quiz.csv"),
 		cli("hunt import quiz.csv --into h --changed same --missing keep --force --yes"),
 		cli("hunt confirm h --all"),
 	},

@@ -146,7 +146,8 @@ var contest = Scenario{
 		cli("team delete h t000002 --yes"),
 
 		cli("hunt export h --results -f archive.zip").needed(),
-		cli("hunt create -f archive.zip --id copy"),
+		cli("hunt create -f archive.zip --id copy").needed(),
+		cli("replay copy archive.zip"),
 		api(rest.CreateRun).body(`{"id": "run"}`).needed(),
 		api(rest.ImportResults, "hunt=run").body("@archive.zip"),
 		api(rest.EraseHunt).body(`{"nicknames": true, "positions": true}`),
