@@ -11,7 +11,7 @@ play() {
 	as cairn hunt create -f /hunt.json
 	as cairn team add park red
 	as cairn submit park gate iron --team red -o json | grep '"verdict": *"correct"'
-	script=$(as curl -fsS http://127.0.0.1:8080/play/park | grep -o 'src="[^"]*\.js"' | head -n 1 | cut -d '"' -f 2)
+	script=$(as curl -fsS http://127.0.0.1:8080/h/park | grep -o 'src="[^"]*\.js"' | head -n 1 | cut -d '"' -f 2)
 	as curl -fsS -o /dev/null "http://127.0.0.1:8080$script"
 }
 
@@ -44,6 +44,7 @@ cp "$dir"/clone/bin/package/*.deb "$root/cairn.deb"
 rm -rf "$dir/clone"
 
 mkdir -p "$root"/{usr-changes,usr-work,var/lib/dpkg,var/log}
+ln -s /usr/lib/systemd/system/cairn.service "$root/units" # the machine ignores the units of /usr
 boot_systemd
 await test -e "/proc/$init/root/run/systemd/system"
 

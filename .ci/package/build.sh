@@ -39,6 +39,7 @@ for platform; do
 	esac
 
 	if [[ $platform == linux/* ]]; then
+		"$go" mod download -modfile=.ci/package/go.mod # silently, unlike "go tool"
 		PROGRAM=$program VERSION=$version ARCH=${platform#*/} "$go" tool -modfile=.ci/package/go.mod \
 			nfpm package --config .ci/package/nfpm.yaml --packager deb --target "$out" >/dev/null
 	fi
