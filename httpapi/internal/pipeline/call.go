@@ -191,13 +191,14 @@ func problemOf(err error, log func() *slog.Logger) *rest.Problem {
 
 // writeError writes the response for err.
 func (c *Call) writeError(err error) {
-	if c.Route.Method == http.MethodGet && fsm.KindOf(err) == fsm.OutcomeUnknown {
+	isRead := c.Route.Method == http.MethodGet
+	if isRead && fsm.KindOf(err) == fsm.OutcomeUnknown {
 		// A read has no outcome that could be unknown.
 		err = fsm.Errorf(fsm.Unavailable, "the read timed out; retry")
 	}
 
 	p := c.Problem(err)
-	if c.R.Header.Get(rest.KeyHeader) != "" {
+	if !isRead && c.R.Header.Get(rest.KeyHeader) != "" {
 		adviseSameKey(p, fsm.KindOf(err))
 	}
 	problem.Write(c.W, p)
