@@ -184,6 +184,10 @@ func (w *eventWriter) Reset()                   { w.send(rest.EventReset, rest.R
 func (w *eventWriter) Team(e *view.Entry)       { w.send(rest.EventTeam, show.EventOf(e)) }
 func (w *eventWriter) Notice(n *notices.Notice) { w.send(rest.EventNotice, restNotice(n)) }
 
+func (w *eventWriter) ResetStaff() {
+	w.send(rest.EventReset, rest.ResetEvent{Types: []string{rest.EventSubmission, rest.EventProgress, rest.EventInbox}})
+}
+
 func (w *eventWriter) Inbox(team fsm.TeamID) { w.send(rest.EventInbox, rest.InboxEvent{Team: team}) }
 
 func (w *eventWriter) Progress(p live.Progress) { w.send(rest.EventProgress, rest.ProgressEvent(p)) }

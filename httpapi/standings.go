@@ -50,7 +50,10 @@ func historyPages(h *standings.History) []func() *boardPage {
 	for n := range pages {
 		pages[n] = sync.OnceValue(func() *boardPage {
 			out := rest.History{
-				AsOf: show.Time(h.AsOf), Frozen: h.Frozen, History: show.List(h.Teams[:n], restTeamHistory),
+				AsOf:        show.Time(h.AsOf),
+				Frozen:      h.Frozen,
+				History:     show.List(h.Teams[:n], restTeamHistory),
+				Approximate: h.Approximate,
 			}
 			p := newBoardPage(append(appendJSON(nil, out), '\n'))
 			if len(p.plain) >= pipeline.MinGzip {

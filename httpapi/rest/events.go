@@ -19,7 +19,7 @@ var (
 | leaderboard | Leaderboard, with the top ten rows | everyone |
 | outdated | OutdatedEvent | everyone |
 | notice | Notice | its recipients |
-| reset | ResetEvent, an empty object: events were omitted, so read everything again | everyone |
+| reset | ResetEvent: events were omitted, so read the state again | everyone |
 | team | Event, for each entry of the timeline | the team |
 | submission | SubmissionEvent | organizers |
 | progress | ProgressEvent | organizers; for a prize also judges, except during a freeze |
@@ -86,8 +86,11 @@ type OutdatedEvent struct {
 	Since fsm.Time `json:"since"` // the last leaderboard lacks what has happened since this time
 }
 
-// ResetEvent reports that events were omitted, so that the client must read everything again. It has no fields.
-type ResetEvent struct{}
+// ResetEvent reports that events were omitted, so that the client must read the state again. While a hunt with over
+// 64 teams has more than 200 changes a second, staff get a reset every few seconds instead of an event for each change.
+type ResetEvent struct {
+	Types []string `json:"types,omitempty"` // only events of these types were omitted; absent if any may have been
+}
 
 // SubmissionEvent reports any team's submission to an organizer.
 type SubmissionEvent struct {
@@ -132,6 +135,9 @@ type History struct {
 	AsOf    *fsm.Time     `json:"as_of,omitempty"` // the time of the newest event counted
 	Frozen  bool          `json:"frozen"`          // play after the hunt's freeze_at is left out
 	History []TeamHistory `json:"history"`         // in the order of the leaderboard
+	// Approximate is set if the teams' scores could not be read in time. A team's last point then stands for all of its
+	// recent changes.
+	Approximate bool `json:"approximate,omitempty"`
 }
 
 // TeamHistory lists the changes of a team's score, oldest first. The score is 0 before the first

@@ -31,9 +31,9 @@ const (
 	outdatedAfter = 4 * time.Second
 )
 
-// followBoard publishes the hunt's leaderboards in w until ctx ends. It reads them once per second while they change.
-// Otherwise it waits for the hunt's aggregator (the node that merges the standings) to report play, for an edit, or for
-// a freeze to begin or end. While no stream needs the leaderboards, it reads nothing.
+// followBoard publishes the hunt's leaderboards in w until ctx ends. While they change, it reads them once in each
+// refresh interval. Otherwise it waits for the hunt's aggregator (the node that merges the standings) to report play,
+// for an edit, or for a freeze to begin or end. While no stream needs the leaderboards, it reads nothing.
 func (h *Hub) followBoard(ctx context.Context, w *watchedHunt) {
 	var failing time.Time // since when no read has succeeded
 	for ctx.Err() == nil {
@@ -127,10 +127,10 @@ func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, organizers bool) (
 	}
 
 	// Ranks can become final by the passage of time, without any play. A cached board from before that moment is still
-	// served for cache.MaxAge, so the next read is scheduled for when that board has expired.
+	// served for a refresh interval, so the next read is scheduled for when that board has expired.
 	r.next = r.hunt.FreezeInterval().Next(now)
 	if final := r.hunt.RanksFinalAt(); final != fsm.Never {
-		if expired := final + fsm.Time(2*cache.MaxAge.Microseconds()); now < expired {
+		if expired := final + fsm.Time(2*h.standings.RefreshInterval(w.ref).Microseconds()); now < expired {
 			r.next = min(r.next, expired)
 		}
 	}

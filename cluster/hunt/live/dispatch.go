@@ -52,16 +52,19 @@ func (h *Hub) withHunt(ref fsm.HuntRef, f func(*watchedHunt)) {
 // planChange passes a change of one team to the mailboxes of the streams that it concerns. If an event stream needs an
 // entry that must be read first, planChange adds that entry to the plan instead. It requires h.mu.
 func (h *Hub) planChange(w *watchedHunt, c *engine.Changes, change *partition.Change) {
+	h.chargeStaff(w)
+	judges := w.staff.following(w.judges)
+
 	// A prize's ledger is stored like a team. Judges follow it too, because they hand prizes over.
 	if rules.IsLedgerID(change.Team) {
-		for s := range w.judges {
+		for s := range judges {
 			s.mailbox.addProgress(Progress{})
 		}
 		return
 	}
 
 	if change.Tags&game.TagInbox != 0 {
-		for s := range w.judges {
+		for s := range judges {
 			s.mailbox.addInbox(change.Team)
 		}
 		if change.Tags == game.TagInbox { // a judge has claimed an item, which adds no entry
@@ -81,7 +84,7 @@ func (h *Hub) planChange(w *watchedHunt, c *engine.Changes, change *partition.Ch
 	// The team's journal was replaced, so any entry that was sent may now be wrong or gone. Staff get a reset, and
 	// state streams read the team. Event streams get a tail without entries, which has the timeline's new length.
 	if change.Tags&game.TagRewritten != 0 {
-		for s := range w.judges {
+		for s := range judges {
 			s.mailbox.omit()
 		}
 		team.invalidateStates()
@@ -97,7 +100,7 @@ func (h *Hub) planChange(w *watchedHunt, c *engine.Changes, change *partition.Ch
 			m.addEntry(change.Seq, shared)
 		}
 	}
-	if len(w.organizers) > 0 || team.hasEventStreams() {
+	if len(w.staff.following(w.organizers)) > 0 || team.hasEventStreams() {
 		h.planEntry(w, c, change)
 	}
 }
@@ -114,7 +117,7 @@ func (h *Hub) planEntry(w *watchedHunt, c *engine.Changes, change *partition.Cha
 		progress.Clue = d.Clues[0].ID
 		progress.Attempts = d.Clues[0].Attempts
 	}
-	for s := range w.organizers {
+	for s := range w.staff.following(w.organizers) {
 		s.mailbox.addProgress(progress)
 	}
 	if change.Tags&game.TagSubmission == 0 && !w.teams[change.Team].hasEventStreams() {
@@ -144,7 +147,7 @@ func (w *watchedHunt) deliverTail(id fsm.TeamID, public, live *view.Tail, exact 
 			s.mailbox.addTail(public, exact)
 		}
 	}
-	for s := range w.organizers {
+	for s := range w.staff.following(w.organizers) {
 		s.mailbox.addSubmissions(id, live.Entries)
 	}
 }
@@ -191,9 +194,7 @@ func (h *Hub) planGap(w *watchedHunt, c *engine.Changes, topic engine.Topic) {
 	case topic.Home:
 		h.plan(w, c).notices = true
 	case topic.Team == "": // the topic of all teams, whose events cannot be read again
-		for s := range w.judges {
-			s.mailbox.omit()
-		}
+		w.staff.following(w.judges).omitStaffEvents()
 	case team != nil:
 		team.clues.invalidate()
 		if team.invalidateStates(); team.hasEventStreams() {

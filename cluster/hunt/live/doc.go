@@ -34,7 +34,7 @@
 // change, for example). The stream then notices that the pushed entries do not continue its client's timeline, and
 // reads the partition itself. For the same reason a client can resume on any node. Only the submissions and inbox
 // changes of all teams, which staff receive, cannot be read again from a position. If some of these events are lost,
-// the client is told to reload.
+// or a hunt has too many of them (staff.go), the client is told to reload.
 //
 // # Locks
 //

@@ -27,7 +27,7 @@ const maxTeamReads = 64
 
 // Hub connects the streams of a node to their sources. A hunt or a team is watched while it has a stream on this node.
 // The hub subscribes to each watched team, to the home partition of each watched hunt (which reports notices and
-// edits), and to all teams of a hunt while a judge or an organizer has a stream.
+// edits), and to all teams of a hunt while a judge or an organizer has a stream; see staff.go.
 //
 // While any stream is open, a goroutine follows the catalog. Each watched hunt has another goroutine, which follows its
 // leaderboard. A Hub is safe for concurrent use.
@@ -144,6 +144,7 @@ type watchedHunt struct {
 	version  uint64   // of the hunt, when its streams were last woken
 	restored fsm.Time // the hunt's RestoredAt at that time; a loss of data changes it without a new version
 	notices  watchedNotices
+	staff    staffFeed
 	reads    map[fsm.PartitionID]*feedReads // of the partitions for which readFeed is running
 
 	interrupt context.CancelFunc // makes followBoard read again; never nil
@@ -229,6 +230,7 @@ func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) 
 			organizers:   streamSet{},
 			judges:       streamSet{},
 			boardStreams: streamSet{},
+			staff:        newStaffFeed(),
 			teams:        map[fsm.TeamID]*watchedTeam{},
 			version:      s.session.Version(),
 			interrupt:    func() {},
@@ -254,7 +256,7 @@ func (h *Hub) join(ctx context.Context, s *subscriber, session *access.Session) 
 	}
 	if s.session.Judges() {
 		w.judges[s] = struct{}{}
-		h.sub.Add(engine.Topic{Hunt: w.ref}) // all teams
+		h.subscribeStaff(w)
 	}
 
 	if id := s.session.OwnTeam(); id != "" {
@@ -300,7 +302,7 @@ func (h *Hub) leave(s *subscriber) {
 	delete(w.organizers, s)
 	delete(w.judges, s)
 	if len(w.judges) == 0 {
-		h.sub.Remove(engine.Topic{Hunt: w.ref})
+		h.subscribeStaff(w)
 	}
 
 	if s.team != nil && s.team.remove(s) {

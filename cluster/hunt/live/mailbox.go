@@ -78,8 +78,10 @@ type delivery struct {
 
 	verify  bool         // the team or its past entries may have changed without a new entry
 	inbox   []fsm.TeamID // the teams whose inbox items have changed
-	omitted bool         // submissions or changes of the inbox are missing
+	omitted bool         // events are missing, or events that were sent may be wrong
 	err     error        // the stream must end
+
+	omittedOfStaff bool // submissions, progress or changes of the inbox are missing
 }
 
 type teamEntry struct {

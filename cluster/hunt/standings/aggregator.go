@@ -22,6 +22,8 @@ import (
 type standingsRequest struct {
 	Cutoff fsm.Time `cbor:"1,keyasint,omitempty"`
 	From   position `cbor:"2,keyasint,omitempty"`
+
+	ExtraAge time.Duration `cbor:"3,keyasint,omitempty"` // by which the round may be older than cache.MaxAge
 }
 
 type standingsResponse struct {
@@ -75,12 +77,18 @@ func (s *Snapshots) serve(
 		return m, err
 	}
 
-	m, age, err := s.rounds.Serve(ctx, s.huntCache.Holder(h.ID), fetchKey{key, h.Version}, round)
+	m, age, err := s.rounds.Serve(ctx, s.huntCache.Holder(h.ID), fetchKey{key, h.Version, req.ExtraAge}, round)
 	if err != nil {
 		return standingsResponse{}, err
 	}
 
-	return standingsResponse{Delta: m.log.since(req.From), Age: age, Mark: m.mark, staleness: m.staleness}, nil
+	resp := standingsResponse{Age: age, Mark: m.mark, staleness: m.staleness}
+	if key.stale { // the response stays on this node
+		resp.Delta = m.log.since(req.From)
+	} else {
+		resp.Delta = m.log.encodedSince(req.From)
+	}
+	return resp, nil
 }
 
 // aggregation merges the standings of a hunt's partitions, as of one cutoff.

@@ -3,6 +3,8 @@ package standings
 import (
 	"context"
 	"fmt"
+	"slices"
+	"time"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -18,12 +20,17 @@ const (
 	MaxHistoryPoints = 200 // per team; a longer series is sampled evenly
 )
 
+// historyWait is how long a request that has the leaderboard waits for the scores of its teams.
+const historyWait = 2 * time.Second
+
 // History is an immutable snapshot of the leading teams' scores over time.
 type History struct {
-	AsOf     fsm.Time      `cbor:"1,keyasint,omitempty"`
-	Frozen   bool          `cbor:"2,keyasint,omitempty"`
-	Teams    []TeamHistory `cbor:"3,keyasint,omitempty"` // in the order of the leaderboard
-	rendered `cbor:"-"`
+	AsOf   fsm.Time      `cbor:"1,keyasint,omitempty"`
+	Frozen bool          `cbor:"2,keyasint,omitempty"`
+	Teams  []TeamHistory `cbor:"3,keyasint,omitempty"` // in the order of the leaderboard
+
+	Approximate bool `cbor:"-"` // see approximateHistory
+	rendered    `cbor:"-"`
 }
 
 // TeamHistory lists the changes of a team's score, oldest first.
@@ -41,9 +48,11 @@ type historyArgs struct {
 }
 
 // History returns the score history of the first MaxHistoryTeams teams of a
-// selection. It is cached like the leaderboard, and needs permission.Read.
+// selection. It is cached for a RefreshInterval, and needs permission.Read. It is available whenever the leaderboard
+// is, but may then be Approximate.
 func (s *Service) History(ctx context.Context, session *access.Session, of Selection) (*History, error) {
 	q := BoardQuery{Division: of.Division, Category: of.Category, Limit: MaxHistoryTeams}
+	q.maxAge = s.RefreshInterval(session.Ref())
 	page, err := s.Leaderboard(ctx, session, q)
 	if err != nil {
 		return nil, err
@@ -54,14 +63,71 @@ func (s *Service) History(ctx context.Context, session *access.Session, of Selec
 		return &History{AsOf: page.Board.AsOf, Frozen: page.Board.Frozen}, nil
 	}
 
+	// On saturated nodes, the leaderboard may have taken most of the request's time. The read of the scores goes on
+	// after this wait, for later requests.
+	wait := historyWait
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline)/2)
+	}
+	short, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+
 	visible := page.Board.Visibility
-	return s.histories.Get(ctx, session.Hunt(), historyArgs{of.Division, visible.Cutoff, visible.Frozen, of.Category})
+	args := historyArgs{of.Division, visible.Cutoff, visible.Frozen, of.Category}
+	history, err := s.histories.Get(short, session.Hunt(), args)
+	if !call.Unconfirmed(err) {
+		return history, err
+	}
+
+	if known, ok := page.Board.approximate.Load(of); ok {
+		return known.(*History), nil
+	}
+	last, err := s.histories.Last(session.Hunt(), args)
+	if err != nil {
+		return nil, err
+	}
+	history = approximateHistory(page, last.Teams)
+	page.Board.approximate.Store(of, history)
+	page.Board.Count(history.size())
+	return history, nil
+}
+
+// approximateHistory returns the history of a page's teams without a read. A team has its points in an earlier history,
+// if any, and then one step to the score of its row. Teams, names, order and final scores are thus those of the page.
+func approximateHistory(page *LeaderboardPage, earlier []TeamHistory) *History {
+	asOf := page.Board.AsOf
+	out := &History{AsOf: asOf, Frozen: page.Board.Frozen, Approximate: true}
+	for _, row := range page.Rows {
+		var points []view.ScorePoint
+		if i := slices.IndexFunc(earlier, func(t TeamHistory) bool { return t.Team == row.Team }); i >= 0 {
+			points = slices.DeleteFunc(earlier[i].Points, func(p view.ScorePoint) bool { return p.At > asOf })
+			points = points[:min(len(points), MaxHistoryPoints-1)]
+		}
+
+		var score int64
+		if len(points) > 0 {
+			score = points[len(points)-1].Score
+		}
+		if score != row.Score {
+			points = append(points, view.ScorePoint{At: asOf, Score: row.Score})
+		}
+		out.Teams = append(out.Teams, TeamHistory{Team: row.Team, Name: row.Name, Points: points})
+	}
+	return out
+}
+
+// size estimates the memory of the history, in bytes.
+func (h *History) size() (bytes int) {
+	for _, team := range h.Teams {
+		bytes += selectionBytes + len(team.Points)*scorePointBytes
+	}
+	return bytes
 }
 
 // readHistory computes a history on the aggregator. It keeps the result with the leaderboard, so it reads the
 // teams' scores again only after that has changed.
 func (s *Service) readHistory(ctx context.Context, h *compiled.Hunt, args historyArgs) (*History, error) {
-	current, _, err := s.snapshots.get(ctx, h, args.Cutoff, engine.Default)
+	current, _, err := s.snapshots.getWithin(ctx, h, args.Cutoff, engine.Default, s.RefreshInterval(h.Ref()))
 	if err != nil {
 		return nil, err
 	}
@@ -87,9 +153,7 @@ func (s *Service) readHistory(ctx context.Context, h *compiled.Hunt, args histor
 	}
 
 	board.histories.Store(of, out)
-	for _, team := range out.Teams {
-		board.Count(selectionBytes + len(team.Points)*scorePointBytes)
-	}
+	board.Count(out.size())
 	return out, nil
 }
 

@@ -42,6 +42,7 @@ type Leaderboard struct {
 	hasValuation bool          // its scores depend on a view.Valuation
 	selections   sync.Map      // a *selectedRows by Selection; see selected
 	histories    sync.Map      // a *History by Selection, on the aggregator
+	approximate  sync.Map      // a *History by Selection; see approximateHistory
 	derived      *atomic.Int64 // of its snapshot; nil if it is not cached
 	rendered
 }
@@ -198,7 +199,7 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 		return s.uncachedPage(ctx, session, q)
 	}
 
-	b, result, err := s.cachedBoard(ctx, session, boardFor(session, q), q.Consistency)
+	b, result, err := s.cachedBoard(ctx, session, boardFor(session, q), q.Consistency, q.maxAge)
 	if err != nil {
 		return nil, err
 	}
@@ -265,10 +266,10 @@ func (b *Leaderboard) page(q BoardQuery) *LeaderboardPage {
 // next round: anyone may be able to register a team, so a team's token must not be
 // enough to trigger a read of all partitions.
 func (s *Service) cachedBoard(
-	ctx context.Context, session *access.Session, key boardKey, c engine.Consistency,
+	ctx context.Context, session *access.Session, key boardKey, c engine.Consistency, maxAge time.Duration,
 ) (*Leaderboard, CacheResult, error) {
 	visible := session.Visibility()
-	current, hit, err := s.snapshots.get(ctx, session.Hunt(), visible.Cutoff, c)
+	current, hit, err := s.snapshots.getWithin(ctx, session.Hunt(), visible.Cutoff, c, maxAge)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -280,7 +281,7 @@ func (s *Service) cachedBoard(
 			return nil, 0, err
 		}
 		if visible != session.Visibility() {
-			return s.cachedBoard(ctx, session, key, c)
+			return s.cachedBoard(ctx, session, key, c, maxAge)
 		}
 	}
 
@@ -389,7 +390,7 @@ func (s *Service) readRanks(
 	ctx context.Context, session *access.Session, t *view.Team, values *Values, c engine.Consistency,
 ) (overall, division int, err error) {
 	if !session.SeesResults() || t.Division != "" {
-		b, _, err := s.cachedBoard(ctx, session, boardKey{}, c)
+		b, _, err := s.cachedBoard(ctx, session, boardKey{}, c, cache.MaxAge)
 		if err != nil {
 			return 0, 0, err
 		}
@@ -460,15 +461,16 @@ func (h *Head) Ranks(team fsm.TeamID) (ranks Ranks) {
 	return ranks
 }
 
-// Head returns the latest leaderboard. Its Leaderboard is the same for as long as no row changes.
-// It authorizes nothing.
+// Head returns a leaderboard that is at most a RefreshInterval old. Its Leaderboard is the same for as long as no row
+// changes. It authorizes nothing.
 func (s *Service) Head(ctx context.Context, h *compiled.Hunt, visible compiled.Visibility) (Head, error) {
-	f, _, err := s.snapshots.get(ctx, h, visible.Cutoff, engine.Default)
+	interval := s.RefreshInterval(h.Ref())
+	f, _, err := s.snapshots.getWithin(ctx, h, visible.Cutoff, engine.Default, interval)
 	if err != nil {
 		return Head{}, err
 	}
 	b := f.Value.board(boardKey{frozen: visible.Frozen}, visible.Cutoff)
-	return Head{Leaderboard: b, Expires: f.Began.Add(cache.MaxAge), source: f.Value}, nil
+	return Head{Leaderboard: b, Expires: f.Began.Add(interval), source: f.Value}, nil
 }
 
 // AwaitChange blocks until play may have changed a row since head was read, or ctx ends. It does not notice

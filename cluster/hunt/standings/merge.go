@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"time"
 
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
@@ -22,6 +23,8 @@ type BoardQuery struct {
 	Unlisted    bool        // include the competing teams without a solve or a score
 	Version     uint64      // the oldest hunt version whose ranking is acceptable
 	Consistency engine.Consistency
+
+	maxAge time.Duration // of cached standings, if it is longer than cache.MaxAge
 }
 
 // BoardPage is a page of a leaderboard with exact ranks.

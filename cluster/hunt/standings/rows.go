@@ -5,10 +5,12 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"sync"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/ordered"
+	"cairn/fsm/wire"
 )
 
 // Rows travel in two hops: from each partition's leader to the hunt's aggregator, and from there to the nodes
@@ -22,6 +24,8 @@ const (
 	rowBytes = 256
 	// A log remembers minRemoved removed rows, or as many as it has live rows if those are more.
 	minRemoved = 1024
+	// maxEncodedDeltas bounds the encodings that a log keeps. A further delta is encoded for each mirror that needs it.
+	maxEncodedDeltas = 4
 )
 
 // position is a point in a rowLog: the log's identity, and the number of changes up to that point.
@@ -53,6 +57,21 @@ type delta struct {
 	Rows    []view.Row   `cbor:"3,keyasint,omitempty"`
 	Removed []fsm.TeamID `cbor:"4,keyasint,omitempty"`
 	Summary *summary     `cbor:"5,keyasint,omitempty"` // nil if it is unchanged
+
+	encoded []byte `cbor:"-"` // if set, it replaces all other fields; see rowLog.encodedSince
+}
+
+// MarshalCBOR implements cbor.Marshaler.
+func (d *delta) MarshalCBOR() ([]byte, error) {
+	if d.encoded != nil {
+		return d.encoded, nil
+	}
+	return d.encode(), nil
+}
+
+func (d *delta) encode() []byte {
+	type fields delta // without MarshalCBOR
+	return wire.Marshal((*fields)(d))
 }
 
 // rowLog holds rows in the order of their last change. It is safe for concurrent use, and the zero value is empty.
@@ -66,6 +85,8 @@ type rowLog struct {
 	pass       uint64 // counts the calls of replace
 	removed    int    // entries without a row
 	bytes      int
+
+	encoded map[position][]byte // deltas since the last update, by where they start
 }
 
 type logEntry struct {
@@ -111,8 +132,10 @@ func (l *rowLog) record(s *summary, changes rowChanges) {
 		l.end.Log = rand.Uint64() | 1 // never 0, the log of an empty mirror
 		l.byTeam = map[fsm.TeamID]*logEntry{}
 		l.bySeq = ordered.NewMap[uint64, *logEntry]()
+		l.encoded = map[position][]byte{}
 	}
 
+	clear(l.encoded)
 	if !reflect.DeepEqual(s, l.summary) {
 		l.end.Seq++
 		l.summary = s
@@ -183,7 +206,34 @@ func (l *rowLog) delete(team fsm.TeamID) {
 func (l *rowLog) since(from position) delta {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	return l.collect(from)
+}
 
+// encodedSince is like since, but the delta can only be sent. The nodes that follow a hunt ask in step, so a changed
+// row is encoded once and not for each node.
+func (l *rowLog) encodedSince(from position) delta {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	encoded, known := l.encoded[from]
+	if !known {
+		encoded = new(l.collect(from)).encode()
+		if l.encoded != nil && len(l.encoded) < maxEncodedDeltas {
+			l.encoded[from] = encoded
+			time.AfterFunc(maxRefreshInterval, func() { l.dropEncoded(from) }) // size does not count it
+		}
+	}
+	return delta{encoded: encoded}
+}
+
+func (l *rowLog) dropEncoded(from position) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.encoded, from)
+}
+
+// collect returns the next changes after a position. It requires l.mu.
+func (l *rowLog) collect(from position) delta {
 	// A position in another log, such as that of a previous leader, says nothing about this one.
 	if from.Log != l.end.Log {
 		from.Seq = 0

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
 )
 
 func testRow(team, score int, name string) *view.Row {
@@ -111,5 +113,23 @@ func TestOnlyChangedRowsTravel(t *testing.T) {
 	rows = rows[:10]
 	if d := next(); d.End.Log == before.Log || len(d.Rows) != 10 || d.Summary == nil || len(log.byTeam) != 10 {
 		t.Errorf("after most teams were deleted, the log has %d entries", len(log.byTeam))
+	}
+}
+
+// TestDeltaIsEncodedOnce checks that mirrors at one position share an encoding, and only until the log changes.
+func TestDeltaIsEncodedOnce(t *testing.T) {
+	log := new(rowLog)
+	for score := 1; score <= 2; score++ {
+		log.replace(new(summary), allRows(slices.Values([]*view.Row{testRow(1, score, "Red")})))
+
+		first, second := log.encodedSince(position{}), log.encodedSince(position{})
+		if &first.encoded[0] != &second.encoded[0] {
+			t.Error("the delta was encoded twice")
+		}
+		var got standingsResponse
+		err := wire.Unmarshal(wire.Marshal(&standingsResponse{Delta: second}), &got)
+		if want := log.since(position{}); err != nil || !reflect.DeepEqual(got.Delta, want) {
+			t.Errorf("got %+v, %v; want %+v", got.Delta, err, want)
+		}
 	}
 }

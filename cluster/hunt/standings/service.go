@@ -4,6 +4,8 @@
 package standings
 
 import (
+	"time"
+
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/hunt/internal/aggregate"
@@ -29,6 +31,7 @@ func New(
 ) *Service {
 	s := &Service{engine: e, meta: e.Metadata(), huntCache: huntCache, snapshots: snapshots, values: values}
 	s.histories = aggregate.NewShared(aggregates, aggregate.IDHistory, s.readHistory)
+	s.histories.SetMaxAge(func(h *compiled.Hunt) time.Duration { return s.RefreshInterval(h.Ref()) })
 	s.stats = aggregate.NewShared(aggregates, aggregate.IDStats, s.readSharedStats)
 	s.deadlines = aggregate.NewShared(aggregates, aggregate.IDDeadlines, s.readDeadlines)
 	return s

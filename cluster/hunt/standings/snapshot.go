@@ -56,8 +56,11 @@ type stateKey struct {
 // fetchKey includes the hunt's version, so that an edit is not hidden by a result from before it.
 type fetchKey struct {
 	stateKey
-	version uint64
+	version  uint64
+	extraAge time.Duration // see standingsRequest
 }
+
+func (k fetchKey) maxAge() time.Duration { return cache.MaxAge + k.extraAge }
 
 // NewSnapshots returns the snapshots of a node. For rejected, see admission.PoolConfig.
 func NewSnapshots(
@@ -67,11 +70,11 @@ func NewSnapshots(
 		engine:       e,
 		huntCache:    hunts,
 		partitions:   cache.NewStates[fsm.Slot, partitionRows](hunts.Memory()),
-		rounds:       cache.NewRecent[fetchKey, merged](e.Go, rejected),
+		rounds:       cache.NewRecentByKey[fetchKey, merged](e.Go, rejected, fetchKey.maxAge),
 		aggregations: cache.NewStates[bool, aggregation](hunts.Memory()),
 		watches:      newWatches(e),
 		waits:        make(chan struct{}, maxWaits),
-		fetches:      cache.NewRecent[fetchKey, *fetched](e.Go, rejected),
+		fetches:      cache.NewRecentByKey[fetchKey, *fetched](e.Go, rejected, fetchKey.maxAge),
 		copies:       cache.NewStates[bool, localCopy](hunts.Memory()),
 	}
 	s.callStandings = aggregate.NewMethod(server, aggregate.IDStandings, s.server(engine.Default))
@@ -121,10 +124,10 @@ type localCopy struct {
 
 // finishedFetch is a successful call of Snapshots.fetch.
 type finishedFetch struct {
-	began   time.Time // when it called the aggregator
-	version uint64    // of the hunt
-	result  *fetched
-	age     time.Duration
+	began  time.Time // when it called the aggregator
+	key    fetchKey
+	result *fetched
+	age    time.Duration
 }
 
 // totalSize returns the bytes of the copy. Readers add to a snapshot after its fetch, so their bytes are counted with
@@ -142,7 +145,14 @@ func (c *localCopy) totalSize() int {
 func (s *Snapshots) get(
 	ctx context.Context, h *compiled.Hunt, cutoff fsm.Time, c engine.Consistency,
 ) (_ *cache.Fetched[*fetched], hit bool, _ error) {
-	key := fetchKey{stateKey{h.Incarnation, cutoff, c == engine.Stale}, h.Version}
+	return s.getWithin(ctx, h, cutoff, c, cache.MaxAge)
+}
+
+// getWithin is get with another maximum age, which counts only if it is longer than cache.MaxAge.
+func (s *Snapshots) getWithin(
+	ctx context.Context, h *compiled.Hunt, cutoff fsm.Time, c engine.Consistency, maxAge time.Duration,
+) (_ *cache.Fetched[*fetched], hit bool, _ error) {
+	key := fetchKey{stateKey{h.Incarnation, cutoff, c == engine.Stale}, h.Version, max(maxAge-cache.MaxAge, 0)}
 	get := s.fetches.GetAged
 	if c == engine.Strong {
 		get = s.fetches.Next
@@ -150,7 +160,7 @@ func (s *Snapshots) get(
 
 	return get(ctx, s.huntCache.Holder(h.ID), key, func(ctx context.Context) (*fetched, time.Duration, error) {
 		if c != engine.Stale {
-			return s.fetch(ctx, h, key.stateKey, s.callStandings)
+			return s.fetch(ctx, h, key, s.callStandings)
 		}
 
 		// A stale read prefers the aggregator's result, which is shared. If that does not arrive in time, this node
@@ -160,7 +170,7 @@ func (s *Snapshots) get(
 		defer cancel()
 		f, _, err := s.get(short, h, cutoff, engine.Default)
 		if call.Unconfirmed(err) {
-			return s.fetch(ctx, h, key.stateKey, s.server(engine.Stale))
+			return s.fetch(ctx, h, key, s.server(engine.Stale))
 		} else if err != nil {
 			return nil, 0, err
 		}
@@ -170,12 +180,13 @@ func (s *Snapshots) get(
 
 // fetch brings the node's copy up to date. The age is that of the result when fetch was called.
 func (s *Snapshots) fetch(
-	ctx context.Context, h *compiled.Hunt, key stateKey, call aggregate.Method[standingsRequest, standingsResponse],
+	ctx context.Context, h *compiled.Hunt, key fetchKey, call aggregate.Method[standingsRequest, standingsResponse],
 ) (f *fetched, age time.Duration, err error) {
 	asked := time.Now()
 	err = s.copies.Update(ctx, key.incarnation, key.cutoff, key.stale, func(c *localCopy) (int, error) {
 		// Fetches queue like the aggregator's rounds, and share a result in the same way; see serve.
-		if shared := c.lastFetch; shared.began.After(asked) && shared.version == h.Version {
+		shared := c.lastFetch
+		if shared.began.After(asked) && shared.key.version == key.version && shared.key.extraAge <= key.extraAge {
 			f, age = shared.result, shared.age
 			return c.totalSize(), nil
 		}
@@ -183,7 +194,7 @@ func (s *Snapshots) fetch(
 		began := time.Now()
 		var resp standingsResponse
 		err := c.sync(func(from position) (_ delta, err error) {
-			resp, err = call(ctx, h, standingsRequest{Cutoff: key.cutoff, From: from})
+			resp, err = call(ctx, h, standingsRequest{Cutoff: key.cutoff, From: from, ExtraAge: key.extraAge})
 			return resp.Delta, err
 		}, c.order.move)
 		if err != nil {
@@ -201,7 +212,7 @@ func (s *Snapshots) fetch(
 			staleness: resp.staleness,
 		}
 		age = resp.Age
-		c.lastFetch = finishedFetch{began: began, version: h.Version, result: f, age: age}
+		c.lastFetch = finishedFetch{began: began, key: key, result: f, age: age}
 		return c.totalSize(), nil
 	})
 	return f, age, err

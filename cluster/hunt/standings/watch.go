@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/compiled"
@@ -18,6 +20,11 @@ const (
 	changeWait = 30 * time.Second
 	// watchLinger is how long it remains subscribed after the last such request.
 	watchLinger = 10 * time.Second
+
+	// A hunt with more changes than partitionsPerSecond, after a burst of watchBurst, costs less to poll than to
+	// subscribe to. The aggregator then unsubscribes for watchPause.
+	watchBurst = 64
+	watchPause = 10 * time.Second
 )
 
 // changeMark is a point in the changes that one process has seen.
@@ -31,7 +38,8 @@ type changeResponse struct {
 }
 
 // watches lets the nodes that stream a quiet hunt wait on its aggregator, which waits on the partitions. While
-// the standings keep changing, the nodes poll instead, and nothing is subscribed.
+// the standings keep changing, the nodes poll instead, and nothing is subscribed. They also poll a hunt whose
+// busy play changes no row, as during a freeze.
 type watches struct {
 	sub engine.Subscription
 
@@ -45,6 +53,9 @@ type watch struct {
 	last    uint64        // the count of the hunt's last change or gap
 	changed chan struct{} // closed at the next
 	holds   int           // requests that wait, or did within watchLinger
+
+	budget      *rate.Limiter // of changes
+	pausedUntil time.Time     // zero while the hunt is subscribed
 }
 
 func newWatches(e engine.Engine) *watches {
@@ -76,6 +87,10 @@ func (ws *watches) handle(c engine.Changes) {
 
 	for _, change := range c.List {
 		notify(change.Hunt)
+		if w := ws.hunts[change.Hunt]; w != nil && w.pausedUntil.IsZero() && !w.budget.Allow() {
+			w.pausedUntil = time.Now().Add(watchPause)
+			ws.sub.Remove(engine.Topic{Hunt: change.Hunt})
+		}
 	}
 	for _, topic := range c.Gaps {
 		notify(topic.Hunt)
@@ -87,15 +102,20 @@ func (ws *watches) await(ctx context.Context, h *compiled.Hunt, since changeMark
 	ws.mu.Lock()
 	w := ws.hunts[h.Ref()]
 	if w == nil {
-		// Changes between the mark and the subscription are not lost: a new topic begins with a gap.
-		w = &watch{changed: make(chan struct{})}
+		w = &watch{changed: make(chan struct{}), budget: rate.NewLimiter(partitionsPerSecond, watchBurst)}
 		ws.hunts[h.Ref()] = w
-		ws.sub.Add(engine.Topic{Hunt: h.Ref()})
 	}
 	w.holds++
 
+	// Changes between the mark and the subscription are not lost: a new topic begins with a gap.
+	paused := time.Now().Before(w.pausedUntil)
+	if isNew := w.holds == 1; !paused && (isNew || !w.pausedUntil.IsZero()) {
+		w.pausedUntil = time.Time{}
+		ws.sub.Add(engine.Topic{Hunt: h.Ref()})
+	}
+
 	// A mark from another process, as after a failover, cannot be compared with this one's count.
-	missed := since.Process != ws.now.Process || w.last > since.Count
+	missed := paused || since.Process != ws.now.Process || w.last > since.Count
 	changed := w.changed
 	ws.mu.Unlock()
 

@@ -3,6 +3,7 @@ package handlers
 import (
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -129,6 +130,65 @@ func TestHistory(t *testing.T) {
 			t.Errorf("%d reads for a cached history", n)
 		}
 	})
+}
+
+// TestHistoryIsServedWithLeaderboard makes the reads of the teams' scores fail or hang, while the leaderboard works.
+func TestHistoryIsServedWithLeaderboard(t *testing.T) {
+	for name, fault := range map[string]func() error{
+		"shed": func() error { return fsm.Errorf(fsm.Overloaded, "the request was shed") },
+		"slow": func() error {
+			time.Sleep(20 * time.Second)
+			return nil
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			defer time.Sleep(time.Minute) // a shared read continues after its requests have ended
+			s := newServer(t)
+			s.withMaze(t)
+			var failing atomic.Bool
+			s.cluster.Fault = func(op string) error {
+				if op == "Read" && failing.Load() {
+					return fault()
+				}
+				return nil
+			}
+			expect := func(approximate bool, want string) {
+				t.Helper()
+				failing.Store(approximate)
+				got := strings.Join(s.scores(t, ""), ", ")
+				var h rest.History
+				s.must(t, &h, "GET", boardPath+"/history", "", "")
+				if got != want || h.Approximate != approximate {
+					t.Errorf("%s: %s, approximate: %t; want %s", name, got, h.Approximate, want)
+				}
+				failing.Store(false)
+				time.Sleep(time.Minute)
+			}
+
+			s.award(t, "red", 1)
+			s.award(t, "red", 2)
+			expect(true, "red 3")
+			expect(false, "red 1 3")
+
+			s.award(t, "red", 4)
+			s.award(t, "red", 8)
+			s.award(t, "blue", 20)
+			expect(true, "blue 20, red 1 3 15")
+			expect(false, "blue 20, red 1 3 7 15")
+		})
+	}
+}
+
+// A client may send an idempotency key with every request, but a read has no attempt that could have been applied.
+func TestFailedReadMentionsNoKey(t *testing.T) {
+	s := newServer(t)
+	s.withMaze(t)
+	s.cluster.Fault = func(string) error { return fsm.Errorf(fsm.Unavailable, "the partition has no quorum") }
+
+	a := s.do(t, "GET", boardPath+"/history", "", "", rest.KeyHeader, "k")
+	if a.status != 503 || strings.Contains(a.body, rest.KeyHeader) {
+		t.Errorf("%d %s", a.status, a.body)
+	}
 }
 
 func TestHistoryWithLatePenalty(t *testing.T) {

@@ -43,6 +43,7 @@ type sim struct {
 	net    network
 	http   *http.Client
 	nodes  []*cluster.Node
+	work   []*watchWork // of each node
 	tokens cluster.InitialTokens
 	idle   cost      // what a node sends in a window without requests
 	tick   time.Time // of one round of heartbeats
@@ -100,12 +101,14 @@ func (s *sim) start(i, partitions int, root string) {
 	s.check(err)
 	s.t.Cleanup(func() { dir.Close() })
 	var service *hunt.Service
+	work := new(watchWork)
+	s.work = append(s.work, work)
 	conf := cluster.Config{
 		Dir: dir, Name: name, Version: "test", Fatal: fatal, Partitions: partitions, UnloadAfter: s.unloadAfter,
 		Listener: s.net.listen(name + ":81"), Dial: s.net.dial, Advertise: name + ":81", HTTP: name + ":80",
 		Attach: func(e engine.Engine) engine.Hooks {
-			service = hunt.New(deferringEngine{e, s}, hunt.Config{WebhookNetworks: loopback})
-			return service.Hooks()
+			service = hunt.New(deferringEngine{countingEngine{e, work}, s}, hunt.Config{WebhookNetworks: loopback})
+			return countingHooks{service.Hooks(), work}
 		},
 	}
 	if i > 0 {

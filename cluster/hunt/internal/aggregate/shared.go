@@ -25,10 +25,11 @@ type Shared[A comparable, V any] struct{ read *sharedRead }
 // sharedRead is the part of a Shared that does not depend on its types, so that it is compiled only once.
 type sharedRead struct {
 	server   *Server
-	fallback time.Duration // see Shared.SetFallback
+	fallback time.Duration                      // see Shared.SetFallback
+	maxAge   func(*compiled.Hunt) time.Duration // see Shared.SetMaxAge
 
 	run      func(ctx context.Context, h *compiled.Hunt, args any) (any, error) // returns a *V
-	call     func(ctx context.Context, h *compiled.Hunt, args any, have uint64) (sharedResponse, error)
+	call     func(ctx context.Context, h *compiled.Hunt, key sharedKey, have uint64) (sharedResponse, error)
 	newValue func() any // returns a *V
 
 	computed cache.Recent[sharedKey, encoded] // as the aggregator
@@ -40,7 +41,10 @@ type sharedKey struct {
 	incarnation fsm.Incarnation
 	version     uint64
 	args        any
+	extraAge    time.Duration // see sharedRequest
 }
+
+func (k sharedKey) maxAge() time.Duration { return cache.MaxAge + k.extraAge }
 
 type encoded struct {
 	body []byte
@@ -50,6 +54,8 @@ type encoded struct {
 type sharedRequest[A any] struct {
 	Args A      `cbor:"1,keyasint,omitempty"`
 	Have uint64 `cbor:"2,keyasint,omitempty"` // the hash of the caller's last result
+
+	ExtraAge time.Duration `cbor:"3,keyasint,omitempty"` // by which the result may be older than cache.MaxAge
 }
 
 type sharedResponse struct {
@@ -67,11 +73,11 @@ func NewShared[A comparable, V any](
 	r.run = func(ctx context.Context, h *compiled.Hunt, args any) (any, error) { return read(ctx, h, args.(A)) }
 
 	serve := func(ctx context.Context, h *compiled.Hunt, req sharedRequest[A]) (sharedResponse, error) {
-		return r.serve(ctx, h, req.Args, req.Have)
+		return r.serve(ctx, h, sharedKey{h.Incarnation, h.Version, req.Args, req.ExtraAge}, req.Have)
 	}
 	method := NewMethod(s, id, serve)
-	r.call = func(ctx context.Context, h *compiled.Hunt, args any, have uint64) (sharedResponse, error) {
-		return method(ctx, h, sharedRequest[A]{Args: args.(A), Have: have})
+	r.call = func(ctx context.Context, h *compiled.Hunt, key sharedKey, have uint64) (sharedResponse, error) {
+		return method(ctx, h, sharedRequest[A]{Args: key.args.(A), Have: have, ExtraAge: key.extraAge})
 	}
 	return &Shared[A, V]{r}
 }
@@ -79,8 +85,9 @@ func NewShared[A comparable, V any](
 func newSharedRead(s *Server) *sharedRead {
 	return &sharedRead{
 		server:   s,
-		computed: cache.NewRecent[sharedKey, encoded](s.engine.Go, s.rejected),
-		fetched:  cache.NewRecent[sharedKey, any](s.engine.Go, s.rejected),
+		maxAge:   func(*compiled.Hunt) time.Duration { return cache.MaxAge },
+		computed: cache.NewRecentByKey[sharedKey, encoded](s.engine.Go, s.rejected, sharedKey.maxAge),
+		fetched:  cache.NewRecentByKey[sharedKey, any](s.engine.Go, s.rejected, sharedKey.maxAge),
 		kept: cache.NewLRU[sharedKey](
 			s.huntCache.Memory().Scale(maxKept),
 			s.huntCache.Memory().Scale(admission.AggregateBytes),
@@ -104,6 +111,10 @@ func (s *Server) EvictObsolete() {
 // before the first read.
 func (s *Shared[A, V]) SetFallback(wait time.Duration) { s.read.fallback = wait }
 
+// SetMaxAge replaces cache.MaxAge with a time that depends on the hunt, and is at least as long. It must be called
+// before the first read.
+func (s *Shared[A, V]) SetMaxAge(of func(*compiled.Hunt) time.Duration) { s.read.maxAge = of }
+
 // Get returns the result of a read that began at most cache.MaxAge before the call. The callers on one node
 // share the value, and no other node does.
 func (s *Shared[A, V]) Get(ctx context.Context, h *compiled.Hunt, args A) (*V, error) {
@@ -119,11 +130,24 @@ func (s *Shared[A, V]) Next(ctx context.Context, h *compiled.Hunt, args A) (*V, 
 	return v, err
 }
 
+// Last returns the last result that this node has received for this version of the hunt, however old that result is. It
+// returns the zero value if the node has kept none.
+func (s *Shared[A, V]) Last(h *compiled.Hunt, args A) (value V, err error) {
+	if last, ok := s.read.kept.Get(s.read.keyOf(h, args)); ok {
+		err = decode(last.body, &value)
+	}
+	return value, err
+}
+
+func (s *sharedRead) keyOf(h *compiled.Hunt, args any) sharedKey {
+	return sharedKey{h.Incarnation, h.Version, args, s.maxAge(h) - cache.MaxAge}
+}
+
 // lookup is a method of sharedRead.fetched.
 type lookup func(context.Context, admission.Holder, sharedKey, cache.AgedFetch[any]) (*cache.Fetched[any], bool, error)
 
 func (s *sharedRead) get(ctx context.Context, h *compiled.Hunt, args any, lookup lookup) (any, error) {
-	key := sharedKey{h.Incarnation, h.Version, args}
+	key := s.keyOf(h, args)
 	f, _, err := lookup(ctx, s.server.huntCache.Holder(h.ID), key, s.fetcher(h, key))
 	if err != nil {
 		return nil, err
@@ -149,7 +173,7 @@ func (s *sharedRead) fetcher(h *compiled.Hunt, key sharedKey) cache.AgedFetch[an
 
 func (s *sharedRead) fetch(ctx context.Context, h *compiled.Hunt, key sharedKey) (any, time.Duration, error) {
 	last, _ := s.kept.Get(key)
-	resp, err := s.call(ctx, h, key.args, last.hash)
+	resp, err := s.call(ctx, h, key, last.hash)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -161,10 +185,9 @@ func (s *sharedRead) fetch(ctx context.Context, h *compiled.Hunt, key sharedKey)
 	return value, resp.Age, decode(last.body, value)
 }
 
-func (s *sharedRead) serve(ctx context.Context, h *compiled.Hunt, args any, have uint64) (sharedResponse, error) {
-	key := sharedKey{h.Incarnation, h.Version, args}
+func (s *sharedRead) serve(ctx context.Context, h *compiled.Hunt, key sharedKey, have uint64) (sharedResponse, error) {
 	compute := func(ctx context.Context) (encoded, error) {
-		value, err := s.run(ctx, h, args)
+		value, err := s.run(ctx, h, key.args)
 		if err != nil {
 			return encoded{}, err
 		}

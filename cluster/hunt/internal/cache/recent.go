@@ -12,7 +12,7 @@ import (
 
 const (
 	// MaxAge is the maximum age of a cached value, counted from when its
-	// fetch began.
+	// fetch began. NewRecentByKey allows another.
 	MaxAge = time.Second
 	// minLifetime is how long a value that is sent to another node must still be usable.
 	minLifetime = 50 * time.Millisecond
@@ -55,6 +55,7 @@ type Recent[K comparable, V any] interface {
 
 type recent[K comparable, V any] struct {
 	start            StartFunc
+	maxAge           func(K) time.Duration
 	fetches, waiters *admission.Pool
 
 	mu     sync.Mutex
@@ -76,8 +77,16 @@ type StartFunc func(ctx context.Context, hunt fsm.HuntID, task func(context.Cont
 
 // NewRecent returns an empty cache. For rejected, see admission.PoolConfig.
 func NewRecent[K comparable, V any](start StartFunc, rejected func(reason string)) Recent[K, V] {
+	return NewRecentByKey[K, V](start, rejected, func(K) time.Duration { return MaxAge })
+}
+
+// NewRecentByKey is like NewRecent, but each key has its own maximum age, which takes the place of MaxAge.
+func NewRecentByKey[K comparable, V any](
+	start StartFunc, rejected func(reason string), maxAge func(K) time.Duration,
+) Recent[K, V] {
 	return &recent[K, V]{
-		start: start,
+		start:  start,
+		maxAge: maxAge,
 		fetches: admission.NewPool(admission.PoolConfig{
 			Name: "reads of leaderboards, counts or files", Size: maxFetches, Rejected: rejected,
 		}),
@@ -104,7 +113,7 @@ func (r *recent[K, V]) GetAged(
 ) (f *Fetched[V], hit bool, err error) {
 	for called := time.Now(); ; {
 		f, hit, err = r.join(ctx, holder, key, fetch)
-		if err != nil || !hit || called.Sub(f.Began) < MaxAge {
+		if err != nil || !hit || called.Sub(f.Began) < r.maxAge(key) {
 			return f, hit, err
 		}
 	}
@@ -142,7 +151,7 @@ func (r *recent[K, V]) Serve(
 		if hit && age == 0 { // a coarse clock must not make it look as if it began after the call
 			age = 1
 		}
-		if age < MaxAge-minLifetime {
+		if age < r.maxAge(key)-minLifetime {
 			return f.Value, age, nil
 		}
 
@@ -158,7 +167,7 @@ func (r *recent[K, V]) join(
 ) (f *Fetched[V], hit bool, err error) {
 	r.mu.Lock()
 	f = r.latest[key]
-	hit = f != nil && time.Since(f.Began) < MaxAge
+	hit = f != nil && time.Since(f.Began) < r.maxAge(key)
 	if !hit {
 		// Other requests will share the fetch, so it must outlast this one.
 		fetchCtx, release, err := r.fetches.Start(admission.Detach(ctx), holder)
@@ -219,7 +228,7 @@ func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch Aged
 		}
 		close(f.expired)
 	})
-	expiry := time.AfterFunc(MaxAge-time.Since(f.Began), expire)
+	expiry := time.AfterFunc(r.maxAge(key)-time.Since(f.Began), expire)
 
 	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
 	defer cancel()
@@ -233,5 +242,5 @@ func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch Aged
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	f.Began = f.Began.Add(-age)
-	expiry.Reset(MaxAge - time.Since(f.Began))
+	expiry.Reset(r.maxAge(key) - time.Since(f.Began))
 }

@@ -64,6 +64,14 @@ test('a new stream causes a reload, and a resumed one does not', async () => {
   expect(updates).toEqual([1, 'reset', 2]);
 });
 
+test('a reset that names the omitted events counts as those events, and not as a reload', async () => {
+  const { updates } = await open();
+  await connections[0]!.write(event(1));
+  await connections[0]!.write('event: reset\ndata: {"types":["progress","inbox"]}\n\n');
+  await connections[0]!.write('event: reset\ndata: {}\n\n');
+  expect(updates).toEqual([1, 'reset', 'progress', 'inbox', 'reset']);
+});
+
 test('heartbeats keep a stream, and silence ends it', async () => {
   await open();
   for (let i = 0; i < 5; i++) {

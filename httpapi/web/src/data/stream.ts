@@ -188,7 +188,14 @@ export class EventStream {
     this.setStatus(status!);
     for (const { type, id, data } of events ?? []) {
       this.lastId = id ?? this.lastId;
-      if (UPDATE_TYPES.includes(type!)) this.emit({ type, data: JSON.parse(data) } as Update);
+      if (!UPDATE_TYPES.includes(type!)) continue;
+      const parsed = JSON.parse(data) as { types?: string[] };
+
+      // A busy hunt omits the events of play, and sends a reset with their types every few seconds. Each type counts as
+      // an event of any team, so that only what follows play is read again.
+      const omitted = type === 'reset' ? parsed.types : undefined;
+      if (omitted) for (const type of omitted) this.emit({ type, data: {} } as Update);
+      else this.emit({ type, data: parsed } as Update);
     }
   }
 

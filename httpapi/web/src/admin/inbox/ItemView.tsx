@@ -37,7 +37,7 @@ export function ItemView({ listed, follows, onClaim, onDecided, onNext }: Props)
   const organizer = useStaff().role !== 'judge';
   const { id, team } = listed;
   const detail = useQuery(id, () => readItem(hunt, id), {
-    on: (update) => update.type === 'inbox' && update.data.team === team,
+    on: (update) => update.type === 'inbox' && (update.data.team ?? team) === team,
   });
   const item = detail.data ?? listed;
   const gone = detail.error?.code === 'not_found';

@@ -36,7 +36,8 @@ export function CellDialog({ team, clue, cell, onClose }: Props) {
   const [action, setAction] = useState<Kind | 'message'>();
   const params = { path: { hunt }, query: { team: team.team, clue: clue.id, page_size: 50 } };
   const guesses = useQuery('', () => body(api.GET('/v1/hunts/{hunt}/submissions', { params })), {
-    on: ['submission', 'progress'],
+    on: (update) =>
+      (update.type === 'submission' || update.type === 'progress') && (update.data.team ?? team.team) === team.team,
   });
   const { state, progress } = cell;
   const offered = {
