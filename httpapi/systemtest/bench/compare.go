@@ -260,7 +260,7 @@ func (p *compareBench) comparePlay(ctx context.Context, r round) (err error) {
 		s, err := beds[i].saturateWithPhones(ctx, r.part, p.playFor)
 		progress("%s has used %.0f %% of its quota.", r.builds[i].name, 100*s.quotaUsed)
 		rates[i], cpus[i] = s.perSecond, s.cpu
-		return err
+		return errors.Join(err, s.checkAges())
 	})
 	if err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/load"
 	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/systemtest/bench/district"
 )
 
 const (
@@ -167,6 +168,9 @@ type sample struct {
 	cpu       float64 // microseconds of all nodes for each guess
 	audited   int     // acknowledged guesses
 	forwards  float64 // requests that one node has passed to another, for each of those
+
+	ages     district.Ages // the highest; zero without a console
+	ageLimit time.Duration
 }
 
 // observe calls measure, which takes up to d, and returns the mean share of their quota that the nodes have used.

@@ -33,6 +33,9 @@ const (
 	// minMeasurement is the least time that the teams' clues must last after the warm-up.
 	minMeasurement = 2 * time.Second
 
+	// maxAge is how old a console's grid or leaderboard may become. Both are looked at every ageInterval.
+	maxAge, ageInterval = 10 * time.Second, 100 * time.Millisecond
+
 	// In the measurement of a solve, each of solvingTeams solves solvedClues.
 	solvingTeams = 48
 	solvedClues  = 2 * crowd.RoundSize
@@ -76,11 +79,15 @@ func (b *limitedBed) saturateWithPhones(ctx context.Context, name string, d time
 		verdicts.Reset()
 		mu.Unlock()
 		began := time.Now()
-		delay.Sleep(allPlaying, d)
+		for end := began.Add(d); time.Now().Before(end) && delay.Sleep(allPlaying, min(ageInterval, time.Until(end))); {
+			s.ages = s.ages.Max(day.Ages())
+		}
 
 		mu.Lock()
 		defer mu.Unlock()
 		measured = time.Since(began)
+		// A console that has shown nothing new since the start must fail a short round too.
+		s.ageLimit = min(maxAge, phonesWarmup+measured-3*ageInterval)
 		s.perSecond = float64(verdicts.TotalCount()) / measured.Seconds()
 		s.p50, s.p99 = percentileMS(verdicts, 50), percentileMS(verdicts, 99)
 	}
@@ -108,18 +115,21 @@ func endDay(ctx context.Context, day *district.Day, s *sample) error {
 	report := day.Stop()
 	s.failed = float64(failures(&load.Result{Errors: report.Failed}))
 	s.audited = int(report.Done["guess"])
-	events := report.Done[district.ConsoleEvent]
-	progress("The consoles got %d events of play for %d guesses.", events, s.audited)
 
 	findings, err := day.Audit(ctx)
-	switch {
-	case err != nil:
-	case len(findings) > 0:
+	if err == nil && len(findings) > 0 {
 		err = fmt.Errorf("the audit has %d findings, such as: %s", len(findings), findings[0])
-	case events == 0:
-		err = errors.New("no console has shown any play")
 	}
 	return errors.Join(err, day.DeleteHunts(ctx))
+}
+
+// checkAges returns an error if a console was not current during a sample.
+func (s sample) checkAges() error {
+	if max(s.ages.Grid, s.ages.Leaderboard) > s.ageLimit {
+		return fmt.Errorf("a console's grid was up to %.1f s old and its leaderboard %.1f s, where the limit is %.1f s",
+			s.ages.Grid.Seconds(), s.ages.Leaderboard.Seconds(), s.ageLimit.Seconds())
+	}
+	return nil
 }
 
 // arrive creates the hunt of a script, and returns the phones of its teams, which must be closed. They ignore the

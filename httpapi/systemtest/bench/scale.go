@@ -37,6 +37,7 @@ type scale struct {
 
 	results  *table
 	smallest map[string]float64 // the throughput of the first size, by cluster and load
+	outdated []error            // of the rounds whose consoles were not current
 }
 
 func scaleCommand(o *options) *cobra.Command {
@@ -57,6 +58,8 @@ Each round has new hunts, and ends with an audit of every acknowledged guess.
   *_range                 their lowest and highest values
   times                   per_s as a multiple of that of the first size
   failed                  requests of a round that were rejected, repeated or without a response
+  console_s, board_s      the highest age of a console's grid and leaderboard, in all rounds. Above
+                          10 s the benchmark fails, except with one partition, which is the control
   quota_%                 what the average node has used; well below 100, other nodes were the
                           limit, or the machine was
   forwards                requests passed to another node for each guess, with set-up and audit`, p.run)
@@ -96,7 +99,7 @@ func (p *scale) run(ctx context.Context) (*table, error) {
 
 	p.smallest = map[string]float64{}
 	p.results = newTable("load", "cluster", "nodes", "per_s", "per_s_range", "times", "cpu_us", "p50_ms", "p99_ms",
-		"p99_range", "failed", "quota_%", "forwards", "audited")
+		"p99_range", "failed", "console_s", "board_s", "quota_%", "forwards", "audited")
 	err := p.measureSizes(ctx)
 	if len(p.results.rows) > 0 {
 		p.results.sortBy("cluster")
@@ -105,7 +108,7 @@ func (p *scale) run(ctx context.Context) (*table, error) {
 		})
 		err = errors.Join(err, os.WriteFile(p.plot, p.draw(), 0o644))
 	}
-	return p.results, err
+	return p.results, errors.Join(append(p.outdated, err)...)
 }
 
 func (p *scale) measureSizes(ctx context.Context) error {
@@ -141,6 +144,9 @@ func (p *scale) measureCluster(ctx context.Context, cluster string, nodes, parti
 			progress("%d nodes, %s, %s: %.0f guesses a second, with %.0f %% of the quota.",
 				nodes, cluster, name, s.perSecond, 100*s.quotaUsed)
 			rounds = append(rounds, s)
+			if err := s.checkAges(); err != nil && cluster == partitioned {
+				p.outdated = append(p.outdated, fmt.Errorf("%d nodes: %s: %w", nodes, name, err))
+			}
 		}
 		p.addRow(name, cluster, nodes, rounds)
 	}
@@ -186,11 +192,19 @@ func (p *scale) addRow(name, cluster string, nodes int, rounds []sample) {
 	for _, s := range rounds {
 		audited += s.audited
 	}
+	age := func(of func(sample) float64) string {
+		if name == plainGuesses {
+			return "-"
+		}
+		return fmt.Sprintf("%.1f", slices.Max(column(of)))
+	}
 
 	p.results.add(name, cluster, nodes, median(rates), spread(rates), median(rates)/p.smallest[cluster+name],
 		median(column(func(s sample) float64 { return s.cpu })),
 		median(column(func(s sample) float64 { return s.p50 })), median(p99), spread(p99),
 		spread(column(func(s sample) float64 { return s.failed })),
+		age(func(s sample) float64 { return s.ages.Grid.Seconds() }),
+		age(func(s sample) float64 { return s.ages.Leaderboard.Seconds() }),
 		100*median(column(func(s sample) float64 { return s.quotaUsed })),
 		median(column(func(s sample) float64 { return s.forwards })), audited)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json/v2"
 	"math"
 	"slices"
 	"sync"
@@ -16,15 +17,28 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// ConsoleEvent is the name in Report.Done of an event that tells a console of a team's move.
-const ConsoleEvent = "event of a console"
-
 // console is a tab that shows the grid of a hunt's live page. It follows the named files in httpapi/web/src.
 type console struct {
 	day     *Day
 	client  *client.Client
 	hunt    fsm.HuntID
 	queries []*query
+
+	// What the tab shows includes all play until these times. Both begin with the time at which it was opened.
+	gridAt, leaderboardAt atomic.Pointer[time.Time]
+}
+
+// Ages say how old the state is that a console shows. They have a meaning only while its hunt's teams keep scoring.
+type Ages struct {
+	Grid        time.Duration // since the last successful read of the teams' progress began
+	Leaderboard time.Duration // since the newest event that the last leaderboard on the stream has counted
+}
+
+// Max returns the higher of each age.
+func (a Ages) Max(b Ages) Ages { return Ages{max(a.Grid, b.Grid), max(a.Leaderboard, b.Leaderboard)} }
+
+func (c *console) ages() Ages {
+	return Ages{Grid: time.Since(*c.gridAt.Load()), Leaderboard: time.Since(*c.leaderboardAt.Load())}
 }
 
 // query is a read that the console repeats (data/query.ts).
@@ -90,7 +104,10 @@ func newConsole(day *Day, via *client.Client, hunt fsm.HuntID) *console {
 	for _, q := range queries {
 		q.wake = make(chan struct{}, 1)
 	}
-	return &console{day: day, client: via, hunt: hunt, queries: queries}
+	c := &console{day: day, client: via, hunt: hunt, queries: queries}
+	c.gridAt.Store(new(time.Now()))
+	c.leaderboardAt.Store(new(time.Now()))
+	return c
 }
 
 // run follows the hunt's events and keeps the queries current, until ctx ends.
@@ -108,18 +125,34 @@ func (c *console) run(ctx context.Context) {
 }
 
 func (c *console) handle(event client.ServerEvent) error {
+	types := []string{event.Type}
 	switch event.Type {
-	case rest.EventReset:
-		c.refresh()
-	case rest.EventProgress:
-		c.day.count(context.Background(), ConsoleEvent, nil)
+	case rest.EventReset: // data/stream.ts
+		var reset rest.ResetEvent
+		if err := json.Unmarshal(event.Data, &reset); err != nil {
+			return err
+		}
+		if types = reset.Types; types == nil {
+			c.refresh()
+		}
+	case rest.EventLeaderboard:
+		var board struct {
+			AsOf time.Time `json:"as_of"`
+		}
+		if err := json.Unmarshal(event.Data, &board); err != nil {
+			return err
+		}
+		if board.AsOf.After(*c.leaderboardAt.Load()) {
+			c.leaderboardAt.Store(&board.AsOf)
+		}
 	}
 
 	// The grid takes a wrong guess from its event.
 	wrongGuess := event.Type == rest.EventProgress && bytes.Contains(event.Data, []byte(`"clue":`))
 	for _, q := range c.queries {
 		q.doubtful.Store(true)
-		if slices.Contains(q.on, event.Type) && !wrongGuess {
+		follows := func(kind string) bool { return slices.Contains(q.on, kind) }
+		if slices.ContainsFunc(types, follows) && !wrongGuess {
 			q.readSoon()
 		}
 	}
@@ -144,7 +177,12 @@ func (c *console) watch(ctx context.Context, q *query) {
 	for ctx.Err() == nil {
 		q.doubtful.Store(false)
 		var ignored struct{} // decoding would take CPU time from the nodes
-		c.day.count(ctx, "read of a console", c.client.Do(ctx, q.operation, q.params, nil, &ignored))
+		began := time.Now()
+		err := c.client.Do(ctx, q.operation, q.params, nil, &ignored)
+		c.day.count(ctx, "read of a console", err)
+		if err == nil && q.operation == rest.GetProgress.Operation {
+			c.gridAt.Store(&began)
+		}
 		delay.Sleep(ctx, q.spacing)
 		q.awaitChange(ctx)
 	}

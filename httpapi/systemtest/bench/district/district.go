@@ -149,6 +149,16 @@ func (d *Day) Play() {
 	}
 }
 
+// Ages returns the highest ages among the open consoles.
+func (d *Day) Ages() (oldest Ages) {
+	for _, o := range d.owners {
+		if tab := o.console.Load(); tab != nil {
+			oldest = oldest.Max(tab.ages())
+		}
+	}
+	return oldest
+}
+
 // urlsFrom returns the URLs of all nodes, beginning with the node that has the given turn.
 func (d *Day) urlsFrom(turn int) []string {
 	first := turn % len(d.conf.URLs)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cairn/cluster/delay"
@@ -28,6 +29,8 @@ type owner struct {
 	phones  *crowd.Crowd // nil between two hunts
 	phase   *crowd.Phase // of the phones; nil once they have been stopped
 	flatOut bool         // the phones play in closed loops
+
+	console atomic.Pointer[console] // nil between two hunts
 }
 
 func (o *owner) signUp(ctx context.Context, admin *client.Client, name string) error {
@@ -112,6 +115,8 @@ func (o *owner) play(ctx context.Context, d time.Duration, ahead float64) {
 	}
 
 	tab := newConsole(o.day, o.client, o.hunt)
+	o.console.Store(tab)
+	defer o.console.Store(nil)
 	repeat := func(operation string, interval time.Duration, ahead float64, do func(context.Context) error) {
 		for wait := remainder(interval, ahead); delay.Sleep(ctx, wait); wait = interval {
 			o.day.count(ctx, operation, do(ctx))
