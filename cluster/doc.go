@@ -1,4 +1,5 @@
-// Package cluster assembles a node, which is one process of a Cairn cluster, from the packages below it.
+// Package cluster and its subpackages hold a node: replication, routing, membership and backups, and on top of those
+// the game service with the hunt file. This package assembles the node, which is one process of a Cairn cluster.
 //
 // A cluster's state is divided among Raft groups. Each partition is a group that holds the teams of a
 // range of slots. The controller is one more group, which holds the members, the partition table and the

@@ -1,9 +1,9 @@
-// Package fsm defines what the replicated state machines share: identifiers, the slot function,
-// time and error kinds.
+// Package fsm and its subpackages hold the replicated state machines and the rules of the game. This package has what
+// they share: identifiers, the slot function, time and error kinds.
 //
-// The state machines are in subpackages. [cairn/fsm/controller] holds the partition table
-// and the hunt catalog; [cairn/fsm/partition] holds the teams and submissions of a range of
-// slots. Both use the encoding of [cairn/fsm/wire].
+// [cairn/fsm/controller] holds the partition table and the hunt catalog. [cairn/fsm/partition] holds the teams and
+// submissions of a range of slots, to which [cairn/fsm/game] applies the rules. All use the encoding of
+// [cairn/fsm/wire].
 //
 // Every state machine is deterministic: the result of Apply depends only on the state and the command. Apply reads no
 // clock, random source, file or socket, and no Unicode table, because Unicode tables change between Go releases. It

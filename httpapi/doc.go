@@ -1,4 +1,6 @@
-// Package httpapi has the handlers of the REST API. [New] returns the handler of all routes.
+// Package httpapi and its subpackages hold all that faces a client: the REST API, its Go client, the web pages, the
+// command line, and the system tests that use them. This package has the handlers of the API, and [New] returns the
+// handler of all routes.
 //
 // A handler translates between HTTP and the game service or the [Cluster]. It holds no rules of the game, and any
 // node serves any request.

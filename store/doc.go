@@ -1,6 +1,6 @@
-// Package store manages everything that a node keeps on disk: its identity and keys, the
-// controller's Raft log, one log shared by all partition groups, and snapshots. Entries are opaque
-// to it.
+// Package store and its subpackages hold Cairn's storage: a node's data directory, uploaded files on disk or in S3,
+// and the formats of backups. This package manages the data directory: the node's identity and keys, the controller's
+// Raft log, one log shared by all partition groups, and snapshots. Entries are opaque to it.
 //
 // Open creates or locks a data directory:
 //

@@ -22,7 +22,7 @@ walk(if type == "object" and has("x-oai-itemSchema") then {schema: ."x-oai-itemS
     ]}
   else . end
 
-# A list of types is written as anyOf.
+# A list of types is written as anyOf, because ogen rejects the list. oasdiff 1.39 would report that as an added type.
 | .components.schemas.DocumentPrize.properties.codes |=
     if .anyOf then del(.anyOf) + (.anyOf | add) + {type: [.anyOf[].type]} else . end
 

@@ -154,6 +154,7 @@ func (c *Client) Finish(ctx context.Context, b Browser, state, code string) (Per
 	}
 
 	// The ID token alone proves who has signed in, so a failure of UserInfo costs only the claims that it would add.
+	// For example, Glewlwyd 2.7 rejects its own tokens there if access-token-duration is left at its default.
 	info, err := c.userInfo(ctx, p, token, subject)
 	if errors.Is(err, errOtherSubject) {
 		return Person{}, c.fail(errUnavailable, "UserInfo", err)

@@ -167,7 +167,7 @@ func startGlewlwyd(t *testing.T) glewlwyd {
 		"jwt-key-size":           "256",
 		"key":                    asPEM("RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(key)),
 		"cert":                   asPEM("PUBLIC KEY", public),
-		"access-token-duration":  3600, // see findings/glewlwyd-token-duration.sh
+		"access-token-duration":  3600, // if this default is omitted, UserInfo rejects every token
 		"jwks-show":              true,
 		"auth-type-code-enabled": true,
 		"pkce-allowed":           true,

@@ -80,7 +80,8 @@ func (c Config) parse() (bucket, prefix string, endpoint *url.URL, err error) {
 	}
 
 	// The path is part of a request's signature. The client library cannot sign a base path, and stores disagree on
-	// whether it should be signed; see findings/rclone-base-path.sh.
+	// whether it should be signed: Signature Version 4 covers the whole path, but "rclone serve s3 --baseurl" 1.73
+	// removes the base before it checks the signature.
 	if strings.Trim(endpoint.Path, "/") != "" {
 		return "", "", nil, errors.New("the endpoint has a path, and Cairn cannot use a store that is served under " +
 			"one. If the path is the bucket, name that only in s3://BUCKET. Otherwise serve the store at the root of " +

@@ -562,7 +562,8 @@ var (
 )
 
 // OptionsAt returns the indexes of the options that a key such as "2", "B", "Option 2" or "1,3" refers to. It returns
-// nil if the key is anything else, or refers to a blank option.
+// nil if the key is anything else, or refers to a blank option. Such keys occur in real files: SheetJS 0.18 saves the
+// CSV cell "1,3" as the number 13.
 func OptionsAt(key string, options []string, fromZero bool) (indexes []int) {
 	key = conjunction.ReplaceAllString(key, ",")
 	if m := labeledKey.FindStringSubmatch(key); m != nil {

@@ -71,7 +71,7 @@ function numbers(alphabet: string): Cipher {
   };
 }
 
-/** From ITU-R M.1677-1, with the customary Ñ. */
+/** From ITU-R M.1677-1, with the customary Ñ. The common libraries drop accented letters, or disagree on them. */
 const MORSE = `A.- B-... C-.-. D-.. E. F..-. G--. H.... I.. J.--- K-.- L.-.. M-- N-. Ñ--.-- O--- P.--. Q--.- R.-. S...
   T- U..- V...- W.-- X-..- Y-.-- Z--.. 0----- 1.---- 2..--- 3...-- 4....- 5..... 6-.... 7--... 8---.. 9----.`;
 

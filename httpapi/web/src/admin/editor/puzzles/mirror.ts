@@ -1,4 +1,7 @@
-/** Mirror writing. Its letters are strokes, because flipped text would leave the answer in the picture's source. */
+/**
+ * Mirror writing. Its letters are strokes, because flipped text would leave the answer in the picture's source. So would
+ * the library hersheytext, which names the letter of each path.
+ */
 
 import { drawStrokes, drawWords } from './drawing';
 import type { Word } from './letters';
