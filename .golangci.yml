@@ -4,7 +4,7 @@
 version: "2"
 
 run:
-  build-tags: [full]
+  build-tags: [full, turncheck]
   relative-path-mode: gomod
 
 issues:

@@ -21,7 +21,7 @@ TEST = $(GO) test -tags full
 
 .DEFAULT_GOAL := help
 MAKEFLAGS += --no-print-directory
-.PHONY: install package test-install test-arm64 test-engines test-long test-long-processes fixtures docs screenshots wasm FORCE
+.PHONY: install package test-install test-arm64 test-engines test-long test-long-processes fixtures docs screenshots wasm checked-build FORCE
 .PHONY: help web node build run demo test test-full security race lint deps bench mutants seeds jepsen jepsen-short fuzz clean
 .PHONY: packages web-if-possible web-tools lint-web lint-go lint-api release test-release test-extended test-upgrade test-interop test-deploy toolchain vulncheck
 
@@ -123,6 +123,12 @@ install: toolchain web ## install cairn with its pages where "go install" does, 
 package: toolchain ## build an archive for this machine in bin/package, and on Linux a Debian package
 	@.ci/package/build.sh bin/package $(VERSION) "$$($(GO) env GOOS)/$$($(GO) env GOARCH)"
 
+# The browser tests run a program that checks what its requests hold; see cluster/admission/DESIGN.md.
+CHECKED = $(CURDIR)/bin/turncheck/cairn
+
+checked-build: build
+	@.ci/build.sh -tags turncheck -ldflags=-w -o "$(CHECKED)" .
+
 run: build ## run a node on ./data (ARGS="--http :8081")
 	./cairn serve --data ./data $(ARGS)
 
@@ -132,7 +138,7 @@ demo: build ## watch five nodes survive a surge, a slow node and a crash, and pl
 test: build ## the fast tier: the Go tests of the game, the cluster and the API, and one Jepsen-style run
 	@.ci/test.sh fast
 
-test-full: build web-tools ## the full tier: slow suites, simulations, and the tests of processes, faults and the pages
+test-full: checked-build web-tools ## the full tier: slow suites, simulations, and the tests of processes, faults and the pages
 	@.ci/test.sh full
 
 test-release: ## run the checks of a release, resume where they stopped, and print a table (ARGS="lint race", or table)
@@ -141,8 +147,8 @@ test-release: ## run the checks of a release, resume where they stopped, and pri
 test-extended: ## the same for the soak, the long sweeps, the mutants on real processes and other programs
 	@.ci/checks.sh extended $(ARGS)
 
-test-engines: build web-tools ## run the main browser tests in Firefox and WebKit (make deps ARGS=engines)
-	CAIRN_BINARY="$(CURDIR)/cairn" $(NPM) run e2e:engines
+test-engines: checked-build web-tools ## run the main browser tests in Firefox and WebKit (make deps ARGS=engines)
+	CAIRN_BINARY="$(CHECKED)" $(NPM) run e2e:engines
 
 mutants: ## check that the tests in virtual time find every deliberate bug (MUTANT=early-ack; MUTANT=seeded tries random seeds)
 	MUTANT=$(or $(MUTANT),every) $(TEST) -count 1 -v -timeout 0 -run '^TestMutants$$' ./cluster/clustertest/simulation
@@ -219,9 +225,9 @@ test-long: web-tools ## run the long form of every test that needs no processes
 	CAIRN_LONG=1 $(TEST) -vet=off -timeout 3h $(LONG)
 
 # The skipped tests are those of test-upgrade, test-interop and test-deploy.
-test-long-processes: build web-tools ## run the long form of the process and browser tests
+test-long-processes: checked-build web-tools ## run the long form of the process and browser tests
 	CAIRN_LONG=1 $(TEST) -v -count 1 -timeout 3h -p 1 -skip '^Test(Baseline|Upgrade|Fixtures|Interop|Proxies|Kubernetes)' $(PROCESSES)
-	CAIRN_LONG=1 $(NPM) run e2e -- pack.spec.ts
+	CAIRN_LONG=1 CAIRN_BINARY="$(CHECKED)" $(NPM) run e2e -- pack.spec.ts
 
 seeds: ## run the Jepsen-style tests in virtual time, on random schedules of faults (TIME=10m or SEEDS=200, NEMESIS=power,clock QUIET=1 REPLICAS=5)
 	TIME=$(or $(TIME),10m) $(TEST) ./httpapi/systemtest/jepsen/simulated -count 1 -run TestFaultSeeds -v -timeout 0

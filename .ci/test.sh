@@ -116,7 +116,7 @@ browser() {
 		temporary=$scratch
 	fi
 
-	TMPDIR=$temporary CAIRN_BINARY="$PWD/cairn" "${npm[@]}" run e2e | tee "$results/browser"
+	TMPDIR=$temporary CAIRN_BINARY="$PWD/bin/turncheck/cairn" "${npm[@]}" run e2e | tee "$results/browser"
 }
 
 # This only schedules the packages: every package of the tier is in exactly one of the three groups.

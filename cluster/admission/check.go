@@ -4,12 +4,9 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os"
 	"runtime"
 	"runtime/debug"
 	"slices"
-	"strings"
-	"testing"
 )
 
 // A turn is the right to compute on one core, and each tenant has only a few turns; see Turns. By queuing expensive
@@ -20,23 +17,19 @@ import (
 // This file checks that rule whenever work takes a turn, whether or not the work has to wait, so a test needs no flood
 // to find a violation.
 
-// CheckVariable names the environment variable with which a test turns the check on in the nodes that it starts.
-const CheckVariable = "TEST_CAIRN_TURNS"
+var (
+	checking bool
+	violated func(report string) // is set while checking
+)
 
-// checking is true in tests, and in the processes that they start. Recording stacks would distort a benchmark.
-var checking = func() bool {
-	isBenchmark := slices.ContainsFunc(os.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.bench=") })
-	if testing.Testing() && !isBenchmark {
-		_ = os.Setenv(CheckVariable, "1") // the name is valid
+// EnableCheck makes a violation end the process with a report. It must be called during initialization. Only package
+// admissiontest and the build tags turncheck and invariants call it, so it is not part of a release.
+func EnableCheck() {
+	checking = true
+	violated = func(report string) {
+		go panic(report) // a panic in a request's goroutine would be recovered
+		select {}
 	}
-	return os.Getenv(CheckVariable) != ""
-}()
-
-// violated ends the process with a report. It panics in a new goroutine, because a panic in a request's goroutine would
-// be recovered.
-var violated = func(report string) {
-	go panic(report)
-	select {}
 }
 
 // hold is something that a Work holds and other tenants can need. Holds are recorded only while checking.

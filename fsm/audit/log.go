@@ -32,10 +32,6 @@ const (
 	MaxEncoded = pools * MaxPool * (9*MaxField + MaxDetail + 128)
 )
 
-// PoolLimit is the size of a pool beyond which Log.Add drops records. Only the tests of memory use lower it, because
-// they cannot wait for MaxPool records. They lower it for all replicas, before the first replica starts.
-var PoolLimit = MaxPool
-
 // streamID identifies a stream; see MaxStream.
 type streamID struct {
 	role, token string
@@ -174,7 +170,7 @@ func (l *Log) Add(a Act, n uint64, now fsm.Time) {
 	switch {
 	case s.len > MaxStream:
 		l.dropOldest(s)
-	case p.records > PoolLimit:
+	case p.records > MaxPool:
 		l.dropOldest(p.loser(now))
 	}
 }

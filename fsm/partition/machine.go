@@ -364,11 +364,8 @@ func (m *Machine) delete(c *Command) *fsm.Error {
 // maxDeleted limits the deleted hunts that are remembered in order to reject a delayed installation.
 const maxDeleted = 4096
 
-// DeletedLimit is maxDeleted, unless a test of memory use has lowered it; see audit.PoolLimit.
-var DeletedLimit = maxDeleted
-
 // nextDeletion returns the sequence number for a new deletion of a hunt, which is above that of every remembered
-// deletion. If the partition already remembers DeletedLimit deleted hunts, it forgets the hunt that was deleted first,
+// deletion. If the partition already remembers maxDeleted deleted hunts, it forgets the hunt that was deleted first,
 // to make room.
 func (m *Machine) nextDeletion() uint64 {
 	var (
@@ -390,7 +387,7 @@ func (m *Machine) nextDeletion() uint64 {
 		return true
 	})
 
-	if count >= DeletedLimit {
+	if count >= maxDeleted {
 		m.hunts.Delete(oldest)
 	}
 	return last + 1

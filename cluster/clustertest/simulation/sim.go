@@ -18,6 +18,7 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/admin"
+	_ "cairn/cluster/admission/admissiontest" // checks what work holds
 	"cairn/cluster/internal/membership"
 	"cairn/cluster/internal/placement"
 	"cairn/cluster/internal/replica"

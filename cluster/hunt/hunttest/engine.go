@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	_ "cairn/cluster/admission/admissiontest" // checks what work holds
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"

@@ -47,6 +47,7 @@ func arm64Binary(t *testing.T) string {
 var buildARM64 = sync.OnceValues(func() (string, error) {
 	program := binary + "-arm64"
 	cmd := exec.Command(moduleRoot+"/.ci/package/program.sh", "linux/arm64", program)
+	cmd.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -tags=turncheck")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the program for arm64: %w\n%s", err, out)
 	}

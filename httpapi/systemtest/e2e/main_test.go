@@ -130,7 +130,7 @@ func run(m *testing.M) error {
 
 // build compiles the program from this tree, and writes it to the path to.
 func build(to string, flags ...string) error {
-	args := []string{"build", "-buildvcs=false", "-o", to, "-ldflags=-w"}
+	args := []string{"build", "-tags=turncheck", "-buildvcs=false", "-o", to, "-ldflags=-w"}
 	args = append(args, flags...)
 	if raceEnabled {
 		args = append(args, "-race")

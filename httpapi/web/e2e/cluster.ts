@@ -53,8 +53,7 @@ export class Cluster {
     this.publicUrl = https
       ? `https://${publicHost}:${await this.proxy.listenWithTls(publicHost)}/games`
       : this.url.replace('127.0.0.1', publicHost);
-    // With this variable, a node checks what its requests hold; see cluster/admission/check.go.
-    this.env = { ...process.env, TEST_CAIRN_TURNS: '1', ...(await configure?.()) };
+    this.env = { ...process.env, ...(await configure?.()) };
 
     const [admin, invite] = [join(this.dir, 'admin.token'), join(this.dir, 'join.token')];
     const first = await this.launch([

@@ -171,7 +171,7 @@ func (f *formatter) formatTime(days float64, s section) Cell {
 	if inRange := days >= 0 && days < maxDays && (hasDate || days < maxElapsedDays); !inRange {
 		return Cell{Value: decimal(days)}
 	}
-	if hasDate && f.from1904 {
+	if hasDate && f.from1904 { // excelize would also add these four years to a duration
 		days += 1462
 	}
 

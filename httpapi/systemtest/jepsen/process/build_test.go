@@ -83,7 +83,7 @@ func build(ctx context.Context, root, to string, changes []clustertest.Change) e
 		return err
 	}
 
-	args := []string{"build", "-buildvcs=false", "-ldflags=-w", "-overlay", overlay, "-o", to}
+	args := []string{"build", "-tags=turncheck", "-buildvcs=false", "-ldflags=-w", "-overlay", overlay, "-o", to}
 	if racing() {
 		args = append(args, "-race")
 	}
@@ -110,26 +110,12 @@ func (p *programs) program(t *testing.T, needs need) string {
 	return p.current
 }
 
-// smallLimits lowers the limits of what outlives a hunt, which the soak test would take days to reach. Beyond its first
-// minutes, these records can then add about a megabyte to a node.
-var smallLimits = clustertest.Change{
-	File: "smalllimits.go",
-	New: `package main
-
-import (
-	"cairn/fsm/audit"
-	"cairn/fsm/partition"
-)
-
-func init() { audit.PoolLimit, partition.DeletedLimit = 200, 400 }
-`,
-}
-
-// forSoak builds the program as users get it, without frequent snapshots or planted bugs, but with smallLimits.
+// forSoak builds the program as users get it, without frequent snapshots or planted bugs. It lowers only the limits
+// of what outlives a hunt. Beyond the test's first minutes, these records can then add about a megabyte to a node.
 func (p *programs) forSoak(t *testing.T) string {
 	t.Helper()
 	to := filepath.Join(p.dir, "cairn-soak")
-	if err := build(t.Context(), root, to, []clustertest.Change{smallLimits}); err != nil {
+	if err := build(t.Context(), root, to, clustertest.SmallLimits(200, 400)); err != nil {
 		t.Fatal(err)
 	}
 	return to

@@ -31,7 +31,7 @@ const (
 // soakNemesis is the soak test: one cluster that lives for hours, to show what a short run cannot.
 //
 // Beside the workloads of every run, it has the district's day of the scale benchmark, a hostile creator and scheduled
-// backups. The nodes run the usual program with smallLimits, on the real file system and without faults of clocks.
+// backups. The nodes run the usual program with small limits, on the real file system and without faults of clocks.
 // In addition to the usual checks, the last scheduled backup is restored and audited, and no resource may keep growing.
 func soakNemesis(list []nemesis) nemesis {
 	n := anyOf("soak", list, "kill-one", "kill-leader", "kill-controller", "kill-minority", "kill-majority",

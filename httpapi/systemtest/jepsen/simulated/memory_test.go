@@ -5,11 +5,14 @@ package simulated
 import (
 	"cmp"
 	"context"
+	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/netip"
+	"os"
+	"os/exec"
 	"runtime"
 	"slices"
 	"strings"
@@ -18,10 +21,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/clustertest"
 	"cairn/cluster/clustertest/simulation"
 	"cairn/cluster/hunt"
-	"cairn/fsm/audit"
-	"cairn/fsm/partition"
 	"cairn/httpapi"
 )
 
@@ -43,18 +45,20 @@ const (
 	maxMoreGoroutines = 10
 )
 
+var hasSmallLimits = flag.Bool("small-limits", false, "this binary was built with clustertest.SmallLimits")
+
 // TestMemoryLevelsOff requires that three nodes keep nothing of the owners, hunts, teams, tokens, files, clients,
 // backups and faults that have come and gone in three hours. Two of the nodes are never restarted.
 //
 // The audit log and the record of deleted hunts are meant to outlive their hunts, and would take days to fill. Their
-// limits are therefore lowered. The test measures the heap of its own process, so it must not run in parallel.
+// limits are therefore lowered, in a build of its own that runs only this test. The short form only checks that those
+// changes still match the source.
 func TestMemoryLevelsOff(t *testing.T) {
-	if !long() {
-		t.Skip("takes minutes: CAIRN_LONG=1 runs it")
+	if !*hasSmallLimits {
+		rerunWithSmallLimits(t)
+		return
 	}
-	setDuringTest(t, &audit.PoolLimit, 20)
-	setDuringTest(t, &partition.DeletedLimit, 30)
-	setDuringTest(t, &runtime.MemProfileRate, profileRate)
+	runtime.MemProfileRate = profileRate
 
 	synctest.Test(t, func(t *testing.T) {
 		conf := simulation.Config{Nodes: 3, Partitions: 2, LongLived: true, Handler: newAPIWithManyClients}
@@ -83,10 +87,21 @@ func TestMemoryLevelsOff(t *testing.T) {
 	})
 }
 
-func setDuringTest(t *testing.T, variable *int, value int) {
-	before := *variable
-	*variable = value
-	t.Cleanup(func() { *variable = before })
+func rerunWithSmallLimits(t *testing.T) {
+	overlay, err := clustertest.Overlay("../../../..", t.TempDir(), clustertest.SmallLimits(20, 30))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !long() {
+		t.Skip("takes minutes: CAIRN_LONG=1 runs it")
+	}
+
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-tags=full", "-vet=off", "-overlay", overlay, ".",
+		"-v", "-count=1", "-timeout=0", "-run", "^"+t.Name()+"$", "-small-limits")
+	cmd.Stdout, cmd.Stderr = t.Output(), os.Stderr
+	if err := cmd.Run(); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // newAPIWithManyClients returns the REST API with the default rate limits. Each request comes from another address.

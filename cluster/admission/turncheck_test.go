@@ -1,0 +1,3 @@
+package admission_test
+
+import _ "cairn/cluster/admission/admissiontest" // checks what work holds

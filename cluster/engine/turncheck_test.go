@@ -1,0 +1,3 @@
+package engine_test
+
+import _ "cairn/cluster/admission/admissiontest" // checks what work holds

@@ -1,0 +1,3 @@
+package operator_test
+
+import _ "cairn/cluster/admission/admissiontest" // checks what work holds
