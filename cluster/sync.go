@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/transport"
+	"cairn/cluster/upgrade"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/table"
 )
@@ -27,6 +28,7 @@ type controllerSync struct {
 	manager    *replica.Manager
 	leadership *replica.Leadership
 	membership *membership.Service
+	upgrades   *upgrade.Service
 	log        *slog.Logger
 }
 
@@ -86,6 +88,11 @@ func (s *controllerSync) syncWithController(ctx context.Context) bool {
 		if !delay.Backoff(ctx, attempt) {
 			return false
 		}
+	}
+
+	if err := s.upgrades.CheckPeers(ctx); err != nil {
+		s.conf.Fatal(membership.Permanent(err))
+		return false
 	}
 
 	// The state is now current. Discard what belongs to histories that unsafe recoveries have superseded.

@@ -386,6 +386,7 @@ func (p *Parts) buildMaintenance(ctx context.Context) {
 		manager:    p.Manager,
 		leadership: p.Leadership,
 		membership: p.Membership,
+		upgrades:   p.Upgrades,
 		log:        p.log,
 	}
 }

@@ -268,7 +268,7 @@ func rehearseDraft(ctx context.Context, r *draftRequest, _ worker.Streams) (*reh
 }
 
 // unknownTeamField returns the path of the first field in the teams of a valid NewRehearsal that a RehearsalTeam lacks,
-// or "". Version 2.0 has accepted such fields, and its OpenAPI document allows them, so they cannot become an error.
+// or "". The OpenAPI document promises that such fields are ignored, so they cannot become an error.
 func unknownTeamField(body []byte) string {
 	var in struct{ Teams []map[string]json.RawMessage }
 	_ = json.Unmarshal(body, &in) // DecodeStrict has accepted the same list

@@ -71,7 +71,7 @@ func TestOpenRejects(t *testing.T) {
 		}, ErrIncompatible, `level 2, and this build supports level 1; use the version that wrote it ("v2.1")`},
 		{"an earlier format", func(t *testing.T, path string) {
 			must(t, disk{OS{}}.writeSealed(filepath.Join(path, versionFile), fmt.Appendln(nil, Format-1)))
-		}, ErrTooOld, MovingAdvice},
+		}, ErrTooOld, "too old"},
 		{"a non-numeric version", func(t *testing.T, path string) {
 			must(t, disk{OS{}}.writeSealed(filepath.Join(path, versionFile), []byte("one\n")))
 		}, ErrCorrupt, "one"},

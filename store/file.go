@@ -114,7 +114,7 @@ func (d *Dir) ReadFile(name string) ([]byte, error) {
 }
 
 // ReadFile is Dir.ReadFile for a directory that another process may have open. That is safe
-// because small files are replaced atomically. It returns ErrTooOld for a directory of Cairn 1.x.
+// because small files are replaced atomically. It returns ErrTooOld for a directory of an earlier format.
 func ReadFile(dir string, keys Keys, name string) ([]byte, error) {
 	if err := checkName(name); err != nil {
 		return nil, err

@@ -8,24 +8,19 @@ import (
 	"strings"
 )
 
-// Format is the version of the directory layout and file formats. Cairn 1.x has format 3.
+// Format is the version of the directory layout and file formats.
 const Format = 4
 
 // ErrIncompatible reports data that is intact, but too old or too new for this build.
 var ErrIncompatible = errors.New("incompatible version")
 
-// ErrTooOld is the ErrIncompatible for data of Cairn 1.x. Version 2.0 raised the number of every format, so a lower
-// number is enough to recognize such data, even if the data has no feature level.
+// ErrTooOld is the ErrIncompatible for data in an earlier format than this build reads.
 var ErrTooOld = fmt.Errorf("%w", ErrIncompatible)
 
-// MovingAdvice ends every error about a data directory, a backup or a node of Cairn 1.x.
-const MovingAdvice = `to move from 1.x, export each hunt with Cairn 1.2.0 ("cairn hunt export --results"), and ` +
-	`import it into a new installation of this version; see "Moving from 1.x" in docs/operate/operations.md`
-
-// TooOld returns an ErrTooOld that says how to move. what names the data.
+// TooOld returns an ErrTooOld with advice. what names the data.
 func TooOld(what string) error {
-	return fmt.Errorf("%w: %s is too old: it was written by Cairn 1.x, and has not been changed; %s",
-		ErrTooOld, what, MovingAdvice)
+	return fmt.Errorf("%w: %s is too old, and has not been changed; export its hunts with the version that wrote it, "+
+		"and import them into a new installation", ErrTooOld, what)
 }
 
 // Stamp says which builds can read a data directory or a backup. A feature level is the number that says which formats

@@ -186,7 +186,6 @@ func TestWarnsOfDifferentSettings(t *testing.T) {
 	usual := heartbeat.Store{Use: "backups", URL: "s3://a", Settings: "key 1"}
 	for want, third := range map[string][]heartbeat.Store{
 		"[]":                                   {usual, {Use: "media", URL: "s3://m"}},
-		"[] ":                                  {{Use: "backups", URL: "s3://a"}}, // version 2.0.0
 		"s3://a on n1 and n2; s3://b on n3":    {{Use: "backups", URL: "s3://b", Settings: "key 1"}},
 		"none on n3; s3://a on n1 and n2":      nil,
 		"differ: key 1 on n1 and n2; key 2 on": {{Use: "backups", URL: "s3://a", Settings: "key 2"}},
@@ -200,20 +199,19 @@ func TestWarnsOfDifferentSettings(t *testing.T) {
 		}
 
 		v.checkSettings(heartbeats, "backups", condition.BackupSettingsDiffer)
-		if got := fmt.Sprint(v.Warnings); !strings.Contains(got, strings.TrimSpace(want)) {
+		if got := fmt.Sprint(v.Warnings); !strings.Contains(got, want) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }
 
-// TestWarningsOfOtherVersions has a warning without a severity, as from version 2.0.0, and one from a later version.
+// TestWarningsOfOtherVersions has two equal warnings, and a warning from a later version.
 func TestWarningsOfOtherVersions(t *testing.T) {
 	current := condition.WritesLost.Warn("Lost.")
-	old := condition.Warning{Code: current.Code, Message: current.Message}
 	later := condition.Warning{Code: "later", Message: "New.", Severity: condition.SeverityCritical}
 	var v View
 	heartbeats := heartbeat.Table{}
-	for i, w := range []condition.Warning{old, current, later} {
+	for i, w := range []condition.Warning{current, current, later} {
 		id := fsm.NodeID(fmt.Sprint("n", i+1))
 		v.Nodes = append(v.Nodes, NodeView{Member: table.Member{ID: id, Name: string(id)}})
 		heartbeats[id] = heartbeat.Received{Message: heartbeat.Message{Node: id, Warnings: []condition.Warning{w}}}

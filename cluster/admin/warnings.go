@@ -196,7 +196,6 @@ func (v *View) checkNodes(heartbeats heartbeat.Table) {
 			corrupt = append(corrupt, n.Name)
 		}
 		for _, w := range h.Message.Warnings {
-			w.Severity = condition.Lookup(w.Code, w.Severity).Severity // version 2.0.0 sends none
 			if names[w] == nil {
 				distinct = append(distinct, w)
 			}
@@ -267,8 +266,6 @@ func (v *View) checkSettings(heartbeats heartbeat.Table, use string, differ cond
 		for _, s := range h.Message.Stores {
 			if s.Use == use {
 				url = s.URL
-			}
-			if s.Use == use && s.Settings != "" { // version 2.0.0 reports only the URL
 				bySettings[s.Settings] = append(bySettings[s.Settings], n.Name)
 			}
 		}

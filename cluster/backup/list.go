@@ -3,7 +3,6 @@ package backup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"regexp"
 	"slices"
@@ -11,8 +10,6 @@ import (
 	"time"
 
 	"cairn/fsm/controller/table"
-	"cairn/fsm/feature"
-	"cairn/store"
 	format "cairn/store/backup"
 	"cairn/store/backup/repository"
 )
@@ -116,8 +113,8 @@ type Listing struct {
 	// Dismissed are the histories against which an admin has decided, by accepting or by restoring another history.
 	// So is the history of a cluster that has never had a hunt, if the destination has other backups.
 	Dismissed []Lineage
-	// HasTooOld means that there are also backups of Cairn 1.x, which are in no lineage. An operator who has moved
-	// from 1.x may have kept the destination, and the old backups must not get in the way of a restore.
+	// HasTooOld means that there are also backups in an earlier format. They are in no lineage, so that they do not
+	// get in the way of a restore.
 	HasTooOld bool
 }
 
@@ -173,14 +170,13 @@ func List(ctx context.Context, d Destination, now time.Time) (Listing, error) {
 		return Listing{}, err
 	}
 
-	// Before version 1.2.0, all scheduled backups were archives, so no manifest shows such a cluster's version.
+	// A cluster may have only archives.
 	for branch, stored := range archives {
 		hasManifests := slices.ContainsFunc(histories, func(h repository.History) bool {
 			return repository.ClusterOf(h.Branch) == stored[0].Cluster
 		})
 		if !hasManifests {
-			tooOld := isTooOld(ctx, d, stored[len(stored)-1])
-			histories = append(histories, repository.History{Branch: branch, TooOld: tooOld})
+			histories = append(histories, repository.History{Branch: branch})
 		}
 	}
 
@@ -263,19 +259,6 @@ func firstAncestor(origins map[string]repository.Origin, cluster string) string 
 		cluster = cmp.Or(origins[cluster].Cluster, cluster)
 	}
 	return cluster
-}
-
-// isTooOld reports whether an archive is known to be of Cairn 1.x. An encrypted or unreadable archive is listed, and
-// the command that reads it reports the problem.
-func isTooOld(ctx context.Context, d Destination, archive Stored) bool {
-	content, err := d.Open(ctx, archive.Name)
-	if err != nil {
-		return false
-	}
-	defer content.Close()
-
-	_, err = format.NewReader(content, uint32(feature.Latest))
-	return errors.Is(err, store.ErrTooOld)
 }
 
 // insertArchives adds the archives from before upgrades to a cluster's incremental backups. An archive has no sequence

@@ -15,7 +15,7 @@ import (
 // The node that has proposed such an act asks the controller's leader for a backup:
 //
 //   - For an admin's act it uses lastMethod. The leader serves that after the backup in progress, which may lack the
-//     act. Version 2.0 serves it too.
+//     act.
 //   - For any other act it uses soonMethod. Organizers must not be able to make backups expensive, so the leader adds
 //     at most one backup in each soonInterval for all of them.
 const (
@@ -63,7 +63,7 @@ func (s *Service) RequestBackups(ctx context.Context) {
 			method = soonMethod
 		}
 
-		// The retries end early for an admin's new act, which must not wait for a method that an older leader lacks.
+		// The retries end early for an admin's new act, whose backup covers this act too.
 		for ; attempts > 0; attempts-- {
 			leader := s.conf.Meta.Raft().Leader().Node
 			_, err := method.Await(ctx, s.conf.Router, leader, rpc.ControllerGroup, struct{}{})

@@ -27,11 +27,8 @@ const (
 // Release is a release before the baseline.
 type Release struct{ commit, toolchain string }
 
-// The earlier releases whose programs some tests need.
-var (
-	Version120 = Release{"6c44ea109f348e14f92c3cff994679ea71c60c0e", "go1.26.10"}
-	Version200 = Release{"c04ca5d10fb234a809bead3c304d6b5d9821e8dd", "go1.26.10"}
-)
+// Version200 has stored data in ways that no later release does.
+var Version200 = Release{"c04ca5d10fb234a809bead3c304d6b5d9821e8dd", "go1.26.10"}
 
 // programCache is the directory that keeps the programs of earlier commits, until "make clean".
 const programCache = "bin/baselines"

@@ -54,7 +54,7 @@ type Warning struct {
 	Code     string     `cbor:"1,keyasint,omitempty"`
 	Message  string     `cbor:"2,keyasint,omitempty"` // complete sentences: what is wrong, and what to do
 	Hunt     fsm.HuntID `cbor:"3,keyasint,omitempty"`
-	Severity Severity   `cbor:"4,keyasint,omitempty"` // version 2.0.0 sends none, so read it with Lookup
+	Severity Severity   `cbor:"4,keyasint,omitempty"`
 }
 
 // Warn returns a warning whose message is the formatted details, followed by the condition's advice.

@@ -21,6 +21,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"cairn/cluster/auth"
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/rpc"
@@ -94,6 +96,30 @@ func (s *Service) serveLevel(_ context.Context, _ fsm.NodeID, _ uint32, req leve
 		return none, nil
 	}
 	return none, s.conf.Dir.RaiseStamp(uint32(req.Level), s.conf.Version)
+}
+
+// CheckPeers returns feature.PeerTooOld if a member is running a build that is too old for this build. This node must
+// then stop. The controller's state must be current.
+//
+// A member's recorded level is not enough: after all nodes were stopped for an upgrade, the members that have not
+// started yet still have their old records. If such a member starts with its old build, the leader rejects it.
+func (s *Service) CheckPeers(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
+	defer cancel()
+
+	var probes errgroup.Group
+	for _, m := range currentMembers(s.conf.Controller.State()) {
+		if m.Level >= feature.OldestPeer {
+			continue
+		}
+		probes.Go(func() error {
+			if err := s.call(ctx, m.ID, levelRequest{Level: feature.OldestPeer}); fsm.KindOf(err) == fsm.Conflict {
+				return feature.PeerTooOld(m.Name, m.Version)
+			}
+			return nil
+		})
+	}
+	return probes.Wait()
 }
 
 // Finalize raises the cluster's level to the highest that all members support, and returns the

@@ -127,6 +127,31 @@ func TestStoppedMember(t *testing.T) {
 	})
 }
 
+func TestStopsBesideOldPeer(t *testing.T) {
+	for name, tt := range map[string]struct {
+		recorded feature.Level
+		response error
+		stops    bool
+	}{
+		"it runs the old build":        {feature.OldestPeer - 1, fsm.Errorf(fsm.Conflict, "rolled back"), true},
+		"it is stopped":                {feature.OldestPeer - 1, fsm.Errorf(fsm.Unavailable, "no response"), false},
+		"it has yet to announce":       {feature.OldestPeer - 1, nil, false},
+		"it runs the previous release": {feature.OldestPeer, fsm.Errorf(fsm.Conflict, "not to be asked"), false},
+	} {
+		r := &rig{Machine: controller.New(), t: t}
+		r.Propose(t.Context(), &controller.Bootstrap{
+			Cluster: "c", Now: 1, Member: member("b", tt.recorded), Partitions: 1,
+			Settings: table.Settings{NodeTimeout: 1, ReassignAfter: 1},
+		})
+		s := &Service{conf: Config{Controller: r}}
+		s.call = func(context.Context, fsm.NodeID, levelRequest) error { return tt.response }
+
+		if err := s.CheckPeers(t.Context()); (err != nil) != tt.stops {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
 func TestCompletesEarlierAttempt(t *testing.T) {
 	run(t, func(r *rig) {
 		r.announce("b", next)

@@ -96,7 +96,7 @@ func (a Act) FollowUp(action string) Act {
 // Strangers can register teams, and a restore brings a photo back if the record of its withdrawal was dropped. Each
 // team therefore gets a stream of its own, and a hunt without an owner gets a share of its own. A full pool then drops
 // records of the hunt or owner that has the most, from the team that has the most; see pool.loser. The team is stored
-// as the token because version 2.0 must find the same streams when it reads a restored log.
+// as the token so that ReadLog finds the same streams in the records of every release.
 func (a Act) chargedToTeam() Act {
 	if a.Actor.Role == RoleTeam {
 		a.Actor.Token = a.Target

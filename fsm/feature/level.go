@@ -5,7 +5,11 @@
 // level. docs/internals/compatibility.md has the rules.
 package feature
 
-import "fmt"
+import (
+	"fmt"
+
+	"cairn/fsm"
+)
 
 // Level is a feature level.
 type Level uint8
@@ -19,13 +23,24 @@ var levels = [...]string{
 }
 
 const (
-	// Oldest is the lowest level that this build supports. Whatever declares no level belongs to it. The levels
-	// below it are those of the 1.x releases.
+	// Oldest is the lowest level of stored data that this build reads. Whatever declares no level belongs to it. It
+	// cannot rise with OldestPeer: every release marks those log entries with it whose commands have no level.
 	Oldest Level = 5
 
 	// Latest is the highest level that this build supports.
 	Latest = Level(len(levels) - 1)
+
+	// OldestPeer is the level that a node's build must support in order to run in a cluster with this build. It is that
+	// of the previous release.
+	OldestPeer = Latest - 1
 )
+
+// PeerTooOld returns the error for a running node whose build does not support OldestPeer. Its kind is Invalid. Either
+// side may print it.
+func PeerTooOld(node, version string) error {
+	return fsm.Errorf(fsm.Invalid, "node %.80q runs version %.64q, and another node is more than one release ahead: "+
+		"upgrade by one release at a time, or stop all nodes before you start the new release", node, version)
+}
 
 // CheckSupported returns an error if l is above Latest. A replica that meets such a level must stop.
 func (l Level) CheckSupported() error {

@@ -57,29 +57,6 @@ func (h *hunt) exportPrice(e event) {
 	}
 }
 
-// convertPrice sets the price of an event of Cairn 1.2, which recorded none. There, every action cost what the current
-// rules said, even if that was more than the team had been shown. Only a deleted hint or skip cost what was paid. It is
-// called when an archive without prices is imported.
-func convertPrice(h *state.Ruleset, e event) {
-	key, price := priceOfEvent(e)
-	if price == nil {
-		return
-	}
-
-	terms, listed := h.ListedTerms(key)
-	switch e := e.(type) {
-	case *submitted:
-		e.price.IfSolved = terms.IfSolved
-	case *hintTaken:
-		*price = state.PriceOf(e.cost, e.penalty)
-	case *skipped:
-		*price = state.PriceOf(e.cost, e.penalty)
-	}
-	if listed {
-		*price = terms.Price
-	}
-}
-
 // repriceAsPlayed is called when staff accept an earlier played time for the action of e. If the action was cheaper at
 // that time, the event gets the lower price.
 func (h *hunt) repriceAsPlayed(t *state.Team, e event, played fsm.Time) {

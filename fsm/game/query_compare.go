@@ -55,7 +55,6 @@ type Comparison struct {
 	// DropsUnlocks means that the hunt would forget past unlock conditions, through which teams may have clues.
 	DropsUnlocks bool `cbor:"7,keyasint,omitempty"`
 
-	// Losses is empty from a replica of version 2.0, which ignores the request for grades and losses.
 	Losses Losses `cbor:"8,keyasint,omitempty"`
 }
 

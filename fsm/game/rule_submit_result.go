@@ -123,7 +123,7 @@ func codeSubmission(c *wire.Codec, s *view.Submission) {
 	wire.Bool(c, &s.InGrace)
 	wire.Added(c, 1, &s.PlayedAt, wire.Signed)
 	codeTeamPrizes(c, &s.Prizes)
-	// Version 2.0.0 sends a field 82, which is therefore taken. A reader stops at it, and that version has no field 83.
+	// The number 82 is retired, and must not be reused.
 	wire.Added(c, 83, &s.Delta, wire.String)
 	wire.Added(c, 160, &s.Saved, wire.Bool)
 }

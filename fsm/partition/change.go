@@ -16,7 +16,7 @@ type Change struct {
 	Notices bool `cbor:"6,keyasint,omitempty"` // the hunt's notices have changed
 	Edited  bool `cbor:"7,keyasint,omitempty"` // the hunt has a new version, whose low 32 bits are in Seq
 
-	// Delta describes the change in the game's terms, and may be nil; see Tx.Publish. Key 5 was used by version 2.0.0.
+	// Delta describes the change in the game's terms, and may be nil; see Tx.Publish. Key 5 must not be reused.
 	Delta []byte `cbor:"8,keyasint,omitempty"`
 }
 

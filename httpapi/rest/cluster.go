@@ -253,7 +253,7 @@ type ClusterWarning struct {
 	Code    string     `json:"code"`           // stable, such as disk_full; releases may add codes
 	Message string     `json:"message"`        // what is wrong, and what to do
 	Hunt    fsm.HuntID `json:"hunt,omitempty"` // the hunt that it concerns, if there is one
-	// Severity is critical if players are affected or data is lost. Version 2.0.0 sends none.
+	// Severity is critical if players are affected or data is lost.
 	Severity string `json:"severity,omitempty" enum:"critical,warning,info"`
 	// Runbook is the path of the instructions on this server. It is absent if the code comes from a newer node.
 	Runbook string `json:"runbook,omitempty"`

@@ -126,7 +126,7 @@ func (b Backups) destination() (d destination, err error) {
 	return d, err
 }
 
-// List returns the scheduled backups in To. The error is store.ErrTooOld if all of them are of Cairn 1.x.
+// List returns the scheduled backups in To. The error is store.ErrTooOld if all of them have an earlier format.
 func (b Backups) List(ctx context.Context) (listing backup.Listing, _ error) {
 	d, err := b.destination()
 	if err != nil {

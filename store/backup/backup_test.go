@@ -283,7 +283,7 @@ func TestIncompatible(t *testing.T) {
 		format, level int
 		want          string
 	}{
-		{Format - 1, 0, store.MovingAdvice},
+		{Format - 1, 0, "too old"},
 		{Format + 1, 1, `use the version that wrote it ("v7")`},
 		{Format, 2, `level 2, and this build supports level 1; use the version that wrote it ("v7")`},
 	} {

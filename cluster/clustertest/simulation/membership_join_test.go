@@ -95,6 +95,36 @@ func TestJoinAuthorization(t *testing.T) {
 	})
 }
 
+// TestOldReleaseIsRejected has a node from before the previous release announce itself, and another one join.
+func TestOldReleaseIsRejected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 2, 1)
+		defer s.close()
+		n := s.nodes[1-s.controllerLeader()].node
+		m := n.Membership.Self()
+		m.Level = feature.OldestPeer - 1
+		want := feature.PeerTooOld(m.Name, m.Version).Error()
+
+		_, _, errAnnounce := n.Meta.Commit(t.Context(), &controller.AddMember{Now: n.Clock.Time(), Member: m})
+
+		_, token, err := n.Auth().CreateToken(t.Context(), noAct, auth.NewToken{Role: "join", TTL: time.Hour})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, fingerprint, _ := transport.ParseJoinToken(token)
+		id, key, _, _ := identity.NewNodeKey()
+		m.ID = id
+		req := wire.Marshal(membership.JoinRequest{Token: token, Clock: fsm.TimeOf(time.Now()), Member: m})
+		_, errJoin := transport.Join(t.Context(), s.net.dialer("client"), "n0", fingerprint, key, req)
+
+		for _, err := range []error{errAnnounce, errJoin} {
+			if fsm.KindOf(err) != fsm.Invalid || err.Error() != want {
+				t.Errorf("got %v, want %s", err, want)
+			}
+		}
+	})
+}
+
 // TestAnnounceAnother: a member announces only the node that its certificate names.
 func TestAnnounceAnother(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -110,12 +110,7 @@ func parseEvent(x *game.Excerpt, fields map[string]json.RawMessage) (_ game.Even
 		return e, fmt.Errorf("unknown type of event %.64q", typ)
 	}
 
-	// In version 1.2, the win of a prize by rank had two more fields; Contents.Warnings names those prizes. The event
-	// stays even if its prize is dropped, because other events refer to a team's lines by their numbers.
-	if typ == "prize" {
-		delete(fields, "rank")
-		delete(fields, "list")
-	}
+	dropRankOfPrize(typ, fields)
 
 	outOfRange := x.Visit(e, func(name string, value any) {
 		v := reflect.ValueOf(value).Elem()

@@ -270,8 +270,6 @@ func (in inputValue) variant(to any, kind string) {
 			texts:    in.texts,
 		}
 		switch j := slices.IndexFunc(known, func(f *field) bool { return f.name == key }); {
-		case j < 0 && isRemoved(to, key):
-			value.rejectRemoved(key)
 		case j < 0:
 			in.problems.addKind(UnknownField, value.line, in.path,
 				"unknown field %s; known fields: %v", display.Quote(key), fieldNames(known))

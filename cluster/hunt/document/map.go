@@ -29,7 +29,7 @@ type Map struct {
 
 	// Plan means that the picture has no position on the earth. It is derived when the map is read.
 	Plan bool
-	// FromSouth means that Tiles has {-y} and no {y}, which version 2.0 rejects. It is derived too.
+	// FromSouth means that Tiles has {-y} and no {y}, which needs a feature level. It is derived too.
 	FromSouth bool `level:"6"`
 }
 

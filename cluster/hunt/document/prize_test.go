@@ -13,10 +13,7 @@ func TestPrizeSettings(t *testing.T) {
 		"count: 3":                          `{"id":"p","count":3}`,
 		"codes: [A]":                        `{"id":"p","codes":["A"]}`,
 		"count: 1, per_address: 1":          "per_address: is only for",
-		"rank: [1, 3]":                      "prizes[0].rank: was removed in Cairn 2.0, where the results say who won",
-		"count: 1, division: d":             "division: was removed",
-		"count: 1, category: c":             "category: was removed",
-		"count: 1, each: division":          "each: was removed",
+		"rank: [1, 3]":                      `unknown field "rank"`,
 	} {
 		doc, err := ParseYAML([]byte(hunt + "prizes: [{id: p, " + prize + "}]"))
 		got := fmt.Sprint(err)

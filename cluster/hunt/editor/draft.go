@@ -383,9 +383,6 @@ func (e *Editor) codeHash(p *prepared, id fsm.HuntID, base *compiled.Hunt, mayAd
 	// The hash is stored while registration is closed too, so that every edit and every run can inherit it.
 	inherited := st.AnyRun(id, func(h *catalog.Hunt) bool { return h.Listing.CodeHash == hash })
 
-	// Version 2.0.0 stored no hash then. It would have listed the code once registration was open again.
-	keepsOldCode := base.Document != nil && base.Document.RegistrationCode == code && base.Listing.CodeHash == 0
-
 	// A series may also return to the first code of any run, which can be generated again.
 	isFirstOf := func(salt [32]byte) bool {
 		return salt != [32]byte{} && code == document.NewRegistrationCode(e.secretOf(salt), "")
@@ -395,14 +392,11 @@ func (e *Editor) codeHash(p *prepared, id fsm.HuntID, base *compiled.Hunt, mayAd
 		st.AnyRun(id, func(h *catalog.Hunt) bool { return isFirstOf(h.Salt) || isFirstOf(h.Run.SeriesSalt) })
 
 	adopted := mayAdopt && len(slices.Collect(st.HuntsByCodeHash(hash))) == 0
-	if !inherited && !keepsOldCode && !generated && !adopted {
+	if !inherited && !hasUnlistedCode(base, code) && !generated && !adopted {
 		hash = catalog.ForeignCode
 	}
 
-	// A copy that version 2.0.0 has stored keeps its hash. Without it, the copy's players would be led to the original.
-	newest, exists := st.NewestRun(id)
-	isOldCopy := !generated && exists && st.CodeInUseElsewhere(hash, newest.Series(), e.meta.Now())
-	if hash == catalog.ForeignCode || isOldCopy {
+	if hash == catalog.ForeignCode || (!generated && e.sharesCode(st, id, hash)) {
 		p.Advice.Warnings = append(p.Advice.Warnings, document.Problem{Path: "registration_code", Detail: message.New(
 			"the home page does not lead to this hunt with this code, because it was not generated for it; " +
 				"save the hunt without a code, and then have a new one generated")})

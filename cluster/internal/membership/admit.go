@@ -18,6 +18,7 @@ import (
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
 	"cairn/fsm/controller/table"
+	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
 
@@ -52,6 +53,9 @@ func (s *Service) admit(
 	// Authorization comes first, because the other checks dial addresses that the request names.
 	var replaces fsm.NodeID
 	token, err := s.authorizeJoin(ctx, pub, req, provedSecret)
+	if err == nil && req.Member.Level < feature.OldestPeer {
+		err = feature.PeerTooOld(req.Member.Name, req.Member.Version)
+	}
 	if err == nil {
 		err = s.CheckJoiner(ctx, remote, req)
 	}

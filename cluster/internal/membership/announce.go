@@ -103,9 +103,9 @@ func (s *Service) handleRejection(ctx context.Context, rejection error) error {
 	case s.id.Bootstrapping || ctx.Err() != nil:
 		return nil
 	case fsm.KindOf(rejection) != fsm.NotFound:
-		return permanent(fmt.Errorf("the cluster rejects this node: %w", rejection))
+		return Permanent(fmt.Errorf("the cluster rejects this node: %w", rejection))
 	case s.conf.JoinToken == "":
-		return permanent(fmt.Errorf("%w (%w)", errUnknownNode, rejection))
+		return Permanent(fmt.Errorf("%w (%w)", errUnknownNode, rejection))
 	}
 	if err := s.rejoin(ctx); err != nil {
 		return fmt.Errorf("%w (rejoining with the given token failed: %w)", errUnknownNode, err)

@@ -155,7 +155,7 @@ func (s *Service) copyError() error {
 	if other == nil {
 		return nil
 	}
-	return permanent(fmt.Errorf(
+	return Permanent(fmt.Errorf(
 		"node %s is already running at %s, on a copy of this data directory: never start this directory again; "+
 			"to add a node, use a new directory and another name", s.id.Node, other.Address,
 	))

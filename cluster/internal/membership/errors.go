@@ -7,7 +7,8 @@ type permanentError struct{ error }
 
 func (e permanentError) Unwrap() error { return e.error }
 
-func permanent(err error) error { return permanentError{err} }
+// Permanent marks an error for IsPermanent.
+func Permanent(err error) error { return permanentError{err} }
 
 // IsPermanent reports whether a node that failed with err must stay down: a copy of it is running,
 // its data directory belongs to another cluster, or the cluster rejects it.

@@ -31,7 +31,7 @@ func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
 	}
 
 	if c.ExpectCluster != "" && id.Cluster != c.ExpectCluster {
-		return nil, permanent(fmt.Errorf("this data directory belongs to cluster %s, but %s is expected",
+		return nil, Permanent(fmt.Errorf("this data directory belongs to cluster %s, but %s is expected",
 			id.Cluster, c.ExpectCluster))
 	}
 	if err := c.checkCluster(ctx, id); err != nil {
@@ -108,7 +108,7 @@ func (c *Config) checkCluster(ctx context.Context, id *identity.Identity) error 
 	}
 
 	if foreign := c.foreignAddresses(ctx, id.Cluster); len(foreign) > 0 {
-		return permanent(fmt.Errorf("this data directory belongs to cluster %s, and the node at %s to another: "+
+		return Permanent(fmt.Errorf("this data directory belongs to cluster %s, and the node at %s to another: "+
 			"keep this directory, which is its cluster's only copy. To run that cluster, omit --join, "+
 			"or after a restore stop those nodes and start this one first; to join theirs, give --data a new directory",
 			id.Cluster, strings.Join(foreign, ", ")))

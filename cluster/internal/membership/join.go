@@ -69,9 +69,6 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 
 		err = fmt.Errorf("join at %s: %w", addr, err)
 		switch kind := fsm.KindOf(err); {
-		case errors.Is(err, transport.ErrPeerTooOld):
-			// Waiting cannot help, so the error loses its advice to try again.
-			foreign[addr] = permanent(fmt.Errorf("join at %s: %w", addr, transport.ErrPeerTooOld))
 		case kind == fsm.Forbidden:
 			// If the request was sent, a member has rejected it. Otherwise this node has rejected the server, because
 			// it belongs to another cluster, and the remaining addresses may still be right.

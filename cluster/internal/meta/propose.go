@@ -209,8 +209,13 @@ func (g *Group) servePropose(ctx context.Context, from fsm.NodeID, _ uint32, p P
 
 	// An AddMember without a join token is a member's announcement of its own address.
 	cmd, _ := controller.Decode(p.Entry) // proposeEntry reports the error
-	if add, ok := controller.Unwrap(cmd).(*controller.AddMember); ok && add.Token == "" && add.Member.ID != from {
-		return committed{}, fsm.Errorf(fsm.Forbidden, "node %s cannot announce node %.80q", from, add.Member.ID)
+	if add, ok := controller.Unwrap(cmd).(*controller.AddMember); ok && add.Token == "" {
+		switch m := add.Member; {
+		case m.ID != from:
+			return committed{}, fsm.Errorf(fsm.Forbidden, "node %s cannot announce node %.80q", from, m.ID)
+		case m.Level < feature.OldestPeer:
+			return committed{}, feature.PeerTooOld(m.Name, m.Version)
+		}
 	}
 
 	index, res, err := g.proposeEntry(ctx, from, p.Entry)

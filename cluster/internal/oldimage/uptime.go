@@ -14,7 +14,6 @@ import (
 	"cairn/store"
 )
 
-// uptimeFileName is a file of its own, because version 2.0.0 would drop new fields from the term file.
 const uptimeFileName = "uptime"
 
 // uptimeTolerance is by how many ticks a disk may be behind what a peer has seen. The images of a whole cluster are

@@ -91,7 +91,7 @@ type queryRequest struct {
 	// Team, unless it is empty, is the team in whose turn the query is evaluated.
 	Team fsm.TeamID `cbor:"7,keyasint,omitempty"`
 	// Guest, unless it is empty, is the tenant of a caller who does not belong to Hunt. The query then takes that
-	// tenant's turn. Version 2.0.0 ignores it.
+	// tenant's turn.
 	Guest string `cbor:"8,keyasint,omitempty"`
 }
 

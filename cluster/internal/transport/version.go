@@ -7,8 +7,6 @@ import (
 	"net"
 	"strconv"
 	"strings"
-
-	"cairn/store"
 )
 
 // The wire version is negotiated by ALPN (RFC 7301), so TLS protects the choice. A client offers "PROTOCOL/VERSION" for
@@ -24,15 +22,8 @@ const (
 // needs no new version. A change to the framing or to a compact message does.
 var wireVersions = versionRange{oldest: 3, newest: 3}
 
-// wireVersionOf1x is the version that Cairn 1.x speaks.
-const wireVersionOf1x = 2
-
 // ErrWireVersion means that two nodes have no wire version in common. The peer is not authenticated.
 var ErrWireVersion = errors.New("no common wire version")
-
-// ErrPeerTooOld is the ErrWireVersion for a peer of Cairn 1.x, which cannot be upgraded.
-var ErrPeerTooOld = fmt.Errorf("%w: the peer runs Cairn 1.x, and cannot be in a cluster with this node; %s",
-	ErrWireVersion, store.MovingAdvice)
 
 type versionRange struct{ oldest, newest int }
 
@@ -89,9 +80,6 @@ func connectTLS(raw net.Conn, conf *tls.Config) (*tls.Conn, error) {
 	switch tc.ConnectionState().NegotiatedProtocol {
 	case serverIsOlder:
 		err = fmt.Errorf("%w: this node speaks %v and the peer only older ones; upgrade the peer", ErrWireVersion, own)
-		if own.oldest == wireVersionOf1x+1 {
-			err = ErrPeerTooOld
-		}
 	case serverIsNewer:
 		err = fmt.Errorf("%w: this node speaks %v and the peer only newer ones; upgrade this node", ErrWireVersion, own)
 	}
@@ -118,9 +106,6 @@ func acceptTLS(raw net.Conn, configFor func(proto string) *tls.Config) (*tls.Con
 		}
 		mismatch = fmt.Errorf("%w: this node speaks %v and the peer %v; upgrade the older one",
 			ErrWireVersion, own, peer)
-		if peer.newest <= wireVersionOf1x {
-			mismatch = ErrPeerTooOld
-		}
 		return conf, nil
 	}
 

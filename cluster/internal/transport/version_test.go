@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -11,8 +10,6 @@ import (
 	"net"
 	"strings"
 	"testing"
-
-	"cairn/store"
 )
 
 func TestWireVersions(t *testing.T) {
@@ -27,16 +24,11 @@ func TestWireVersions(t *testing.T) {
 	for _, tt := range []struct {
 		client, server versionRange
 		chosen, advice string
-		logged         string // by the server; by default, the versions of both
 	}{
 		{client: versionRange{2, 4}, server: versionRange{1, 3}, chosen: "cairn-secret/3"},
 		{client: versionRange{1, 3}, server: versionRange{2, 4}, chosen: "cairn-secret/3"},
 		{client: versionRange{3, 4}, server: versionRange{5, 6}, advice: "upgrade this node"},
 		{client: versionRange{5, 6}, server: versionRange{4, 4}, advice: "upgrade the peer"},
-
-		// One side runs Cairn 1.x.
-		{client: wireVersions, server: versionRange{2, 2}, advice: store.MovingAdvice},
-		{client: versionRange{2, 2}, server: wireVersions, advice: "upgrade this node", logged: store.MovingAdvice},
 	} {
 		dialed := must(net.Dial("tcp", listener.Addr().String()))
 		defer dialed.Close()
@@ -59,7 +51,7 @@ func TestWireVersions(t *testing.T) {
 		if !errors.Is(clientErr, ErrWireVersion) || !strings.Contains(clientErr.Error(), tt.advice) {
 			t.Errorf("%+v: the client got %v", tt, clientErr)
 		}
-		logged := cmp.Or(tt.logged, tt.server.String()+" and the peer "+tt.client.String())
+		logged := tt.server.String() + " and the peer " + tt.client.String()
 		if !errors.Is(serverErr, ErrWireVersion) || !strings.Contains(serverErr.Error(), logged) {
 			t.Errorf("%+v: the server got %v", tt, serverErr)
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/controller/internal/sorted"
@@ -122,21 +121,6 @@ func recentKey(h *Hunt) string {
 // hunt by its registration code in this way. The hash is short, so the caller must compare the code itself.
 func (cat *Catalog) HuntsByCodeHash(hash uint32) iter.Seq[Hunt] {
 	return groupCopies(sorted.Group(cat.huntIndexes[huntsByCodeHash], codeHashGroup(hash), ""))
-}
-
-// latecomerTime is for how long after a hunt was closed its players may still type its code.
-const latecomerTime = fsm.Time(24 * time.Hour / time.Microsecond)
-
-// CodeInUseElsewhere reports whether players of another series than the given one may type a code with this hash now.
-// That happens if version 2.0.0 has made a hunt from the file of another. The hunts of suspended owners do not count.
-func (cat *Catalog) CodeInUseElsewhere(hash uint32, series fsm.HuntID, now fsm.Time) bool {
-	for h := range cat.HuntsByCodeHash(hash) {
-		longOver := h.State == "closed" && h.Transitioned < now-latecomerTime
-		if h.Series() != series && !longOver && !cat.Suspended(h.Owner) {
-			return true
-		}
-	}
-	return false
 }
 
 func codeHashKey(h *Hunt) string {

@@ -17,7 +17,7 @@ type ScanGuesses struct {
 	Until   fsm.TeamID `cbor:"5,keyasint,omitempty"` // the last team; empty for all
 	Version uint64     `cbor:"6,keyasint,omitempty"` // of the hunt; the partition must have it, except for ScanWrong
 
-	// Accepted makes ScanWrong include the accepted guesses. Nodes of version 2.0 ignore it.
+	// Accepted makes ScanWrong include the accepted guesses.
 	Accepted bool `cbor:"260,keyasint,omitempty"`
 
 	// Arrivals adds the codes without a clue that counted only as an arrival. After an edit they may solve a clue.

@@ -23,9 +23,6 @@ const (
 	currentBuild
 )
 
-// memoryBaseline is version 1.1.0. Version 1.2.0 took less memory and paid for that with speed, which comes first.
-const memoryBaseline = "4c619c475f736a9f4d8dd5c9b6e916d702d472fc"
-
 // crowdFigures are the rows of the crowd benchmark that are compared.
 var crowdFigures = []figure{
 	{subject: "arrival", name: "cpu_ms/phone", tolerance: speedTolerance},
@@ -34,8 +31,8 @@ var crowdFigures = []figure{
 	{subject: "start", name: "clues_p99_ms", tolerance: latencyTolerance},
 	{subject: "steady", name: "cpu_ms/phone-minute", tolerance: speedTolerance},
 	{subject: "steady", name: "kB/phone-minute", tolerance: trafficTolerance},
-	{subject: "steady", name: "memory_kB/phone", tolerance: sizeTolerance, memory: true},
-	{subject: "steady", name: "resident_MB", tolerance: sizeTolerance, memory: true},
+	{subject: "steady", name: "memory_kB/phone", tolerance: sizeTolerance},
+	{subject: "steady", name: "resident_MB", tolerance: sizeTolerance},
 	{subject: "steady", name: "verdict_p99_ms", tolerance: latencyTolerance},
 	{subject: "kill", name: "all_back_ms", tolerance: latencyTolerance},
 	{subject: "kill", name: "others_verdict_p99_ms", tolerance: latencyTolerance},
@@ -77,8 +74,8 @@ A figure is better or worse if the builds differ in that direction in each of at
 over %g in the median for throughput and CPU time, or in each round by over %g for sizes, %g for the traffic of
 play, or %g for latencies.
 
-What is worse is measured again, and gets a second row: memory against version 1.1.0, and the rest against the
-baseline. The command fails if a figure is worse again, or if this build lacks a figure in any round.`,
+What is worse is measured again, and gets a second row. The command fails if a figure is worse again, or if this
+build lacks a figure in any round.`,
 		minRounds, speedTolerance.median, sizeTolerance.eachRound, trafficTolerance.eachRound,
 		latencyTolerance.eachRound), p.run)
 
@@ -142,14 +139,9 @@ func (p *compareBench) run(ctx context.Context) (*table, error) {
 	return t, errors.Join(errFirst, err)
 }
 
-// repeat measures the parts again that have the given figures. Memory is measured against memoryBaseline.
-func (p *compareBench) repeat(ctx context.Context, both []build, losses []figure) (_ *comparison, err error) {
+// repeat measures the parts again that have the given figures.
+func (p *compareBench) repeat(ctx context.Context, both []build, losses []figure) (*comparison, error) {
 	baseline := both[baselineBuild]
-	if losses[0].memory {
-		if baseline, err = buildCommit(ctx, memoryBaseline); err != nil {
-			return nil, fmt.Errorf("build version 1.1.0, which needs the root of a full clone: %w", err)
-		}
-	}
 	parts := slices.DeleteFunc(slices.Clone(p.only), func(part string) bool {
 		return !slices.ContainsFunc(losses, func(f figure) bool { return f.part == part })
 	})
@@ -342,7 +334,7 @@ func (p *compareBench) compareLoops(ctx context.Context, r round, teams int, loo
 
 		r.record(figure{subject: loop.name, name: "accepted/s", tolerance: speedTolerance, higherIsBetter: true}, rates)
 		r.record(figure{subject: loop.name, name: "cpu_us/guess", tolerance: speedTolerance}, cpus)
-		r.record(figure{subject: loop.name, name: "resident_MB", tolerance: sizeTolerance, memory: true}, resident)
+		r.record(figure{subject: loop.name, name: "resident_MB", tolerance: sizeTolerance}, resident)
 	}
 	return nil
 }

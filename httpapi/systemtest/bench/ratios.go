@@ -43,7 +43,6 @@ type figure struct {
 	name           string // with its unit
 	tolerance      tolerance
 	higherIsBetter bool
-	memory         bool // it is held to the figure of memoryBaseline
 }
 
 // pair has the values of a figure in one round. A result that never arrived is not finite.
@@ -158,28 +157,25 @@ func (c *comparison) addRows(t *table, figures []figure) error {
 }
 
 // confirm returns the table of a first comparison, and an error for each of its losses that a second one confirms.
-// The function repeat measures some figures again, which are all of memory or all of something else.
+// The function repeat measures some figures again.
 func confirm(first *comparison, repeat func(figures []figure) (*comparison, error)) (*table, error) {
 	t := newTable("subject", "figure", "against", "baseline", "this_build", "ratio", "lowest", "highest", "better_if",
 		"change")
 	errs := []error{first.addRows(t, first.figures)}
 
-	for _, memory := range []bool{false, true} {
-		losses := first.rated(changeWorse, first.figures)
-		losses = slices.DeleteFunc(losses, func(f figure) bool { return f.memory != memory })
-		if len(losses) == 0 {
-			continue
-		}
+	losses := first.rated(changeWorse, first.figures)
+	if len(losses) == 0 {
+		return t, errors.Join(errs...)
+	}
 
-		second, err := repeat(losses)
-		if err != nil {
-			return t, errors.Join(append(errs, err)...)
-		}
-		errs = append(errs, second.addRows(t, losses))
-		for _, f := range second.rated(changeWorse, losses) {
-			errs = append(errs, fmt.Errorf("%s: %s is worse in every round, and again in every round against %s",
-				f.subject, f.name, second.builds[baselineBuild].name))
-		}
+	second, err := repeat(losses)
+	if err != nil {
+		return t, errors.Join(append(errs, err)...)
+	}
+	errs = append(errs, second.addRows(t, losses))
+	for _, f := range second.rated(changeWorse, losses) {
+		errs = append(errs, fmt.Errorf("%s: %s is worse in every round, and again in every round against %s",
+			f.subject, f.name, second.builds[baselineBuild].name))
 	}
 	return t, errors.Join(errs...)
 }

@@ -51,21 +51,17 @@ func compared(f figure, rounds ...pair) *comparison {
 	return c
 }
 
-// A loss counts only if it repeats. Memory is repeated apart from speed, because it has another baseline.
 func TestLossMustRepeat(t *testing.T) {
-	cpu, memory := figure{name: "cpu", tolerance: speedTolerance}, figure{tolerance: sizeTolerance, memory: true}
+	cpu := figure{name: "cpu", tolerance: speedTolerance}
 	lost, even := pair{4, 5}, pair{4, 4}
 	first := compared(cpu, lost, lost, lost)
-	for range minRounds {
-		first.add(memory, lost)
-	}
 
 	var repeats [][]figure
 	results, err := confirm(first, func(losses []figure) (*comparison, error) {
 		repeats = append(repeats, losses)
 		return compared(losses[0], lost, even, lost), nil
 	})
-	if want := [][]figure{{cpu}, {memory}}; err != nil || !reflect.DeepEqual(repeats, want) || len(results.rows) != 4 {
+	if want := [][]figure{{cpu}}; err != nil || !reflect.DeepEqual(repeats, want) || len(results.rows) != 2 {
 		t.Errorf("repeated %v, want %v; rows: %v; error: %v", repeats, want, results.rows, err)
 	}
 }

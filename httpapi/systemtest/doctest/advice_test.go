@@ -69,10 +69,8 @@ var followedAdvice = map[string]string{
 	"a finished hunt":          "TestRestoreHunt",
 	"the hunt. The hunt, its":  "TestRestoreHunt",
 	"the hunt in the cluster":  "TestRestoreHunt",
-	"the old data and the":     "TestMovingKeepsResults",
 	"them yourself when":       "TestMovingKeepsOldBackups",
 	"the webhook":              "TestWebhooksSurviveFailover",
-	"only the names with":      "TestMovingKeepsOldBackups",
 
 	"nothing": "", "other files. Do not": "", "manual ones yourself": "", "it there. Keep your own copy": "",
 	"their last block": "", "the bucket too, unless": "", "the backups. To avoid": "", "in that bucket": "",

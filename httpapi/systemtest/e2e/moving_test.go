@@ -4,18 +4,15 @@ package e2e
 
 import (
 	"crypto/sha256"
-	"crypto/tls"
 	"fmt"
 	"io/fs"
 	"maps"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"cairn/httpapi/cli/demo/local"
-	"cairn/store"
 )
 
 // fixturesOf1x were written by the last 1.x release.
@@ -65,7 +62,6 @@ func TestMovingRejectsOldData(t *testing.T) {
 		{"operator", "raft", "recover", "--data", data, key, "--accept-loss"},
 		{"token", "create", "--role", "admin", "--data", data, key},
 		{"backup", "list", scheduled},
-		{"backup", "list", onlyArchives},
 	}
 	for _, backup := range []string{archive, onlyArchives, manifest, scheduled} {
 		commands = append(commands,
@@ -77,8 +73,8 @@ func TestMovingRejectsOldData(t *testing.T) {
 	}
 
 	for _, args := range commands {
-		if r := c.cli(args...); r.code == 0 || !strings.Contains(r.stderr, store.MovingAdvice) {
-			t.Errorf("cairn %v does not say how to move: %+v", args, r)
+		if r := c.cli(args...); r.code == 0 || !strings.Contains(r.stderr, "is too old") {
+			t.Errorf("cairn %v does not name the cause: %+v", args, r)
 		}
 		if !maps.Equal(describeFiles(t, dir), before) {
 			t.Fatalf("cairn %v has changed the files", args)
@@ -91,7 +87,6 @@ func TestMovingKeepsOldBackups(t *testing.T) {
 	parallel(t)
 	destination := t.TempDir()
 	unzipDirectory(t, fixturesOf1x+"/backups.zip", destination)
-	archive := addOldArchive(t, destination)
 	before := describeFiles(t, destination)
 
 	// The second backup expires only after the pruning that has deleted the first is complete.
@@ -118,37 +113,14 @@ func TestMovingKeepsOldBackups(t *testing.T) {
 	}
 
 	// The old backups do not get in the way of the new backups.
-	r := runCommand(t, nil, "backup", "list", destination)
-	if r.code != 0 || strings.Contains(r.stdout, archive) || !strings.Contains(r.stderr, "backups of Cairn 1.x") {
-		t.Errorf("cairn backup list: %+v", r)
-	}
 	startRestored(t, 1, []string{destination}).mustSend("GET", "/v1/hunts/moved/teams/t1", "")
 
-	// The guide says to delete the old backups.
+	// The new backups need nothing of the old backups.
 	for path := range before {
 		failOn(t, os.RemoveAll(path))
 	}
 	if r := runCommand(t, nil, "backup", "verify", destination); r.code != 0 {
 		t.Errorf("cairn backup verify, without the old backups: %+v", r)
-	}
-}
-
-// TestMovingRejectsOldPeer joins through an address that completes the handshake as version 1.2.0 does with a newer
-// node. The node must give up, and not wait. TestWireVersions in package transport has the other direction.
-func TestMovingRejectsOldPeer(t *testing.T) {
-	parallel(t)
-	peer := httptest.NewUnstartedServer(nil)
-	peer.TLS = &tls.Config{NextProtos: []string{"cairn-older"}}
-	peer.StartTLS()
-	defer peer.Close()
-
-	env := []string{"CAIRN_JOIN_TOKEN=" + start(t, 1).JoinToken()}
-	r := runCommand(t, env, "serve", "--data", t.TempDir(), "--http", "127.0.0.1:0", "--cluster", "127.0.0.1:0",
-		"--join", peer.Listener.Addr().String())
-
-	const doNotRestart = 78
-	if r.code != doNotRestart || !strings.Contains(r.stderr, store.MovingAdvice) {
-		t.Errorf("cairn serve does not say how to move: %+v", r)
 	}
 }
 

@@ -110,7 +110,7 @@ func TestRehearse(t *testing.T) {
 	}
 }
 
-// Version 2.0 has accepted any field in a team, so a client may rely on that.
+// The OpenAPI document allows any field in a team, so a client may rely on that.
 func TestRehearsalReportsUnknownFieldsOfTeams(t *testing.T) {
 	const hunt = `{"document": {"id": "a", "clues": [{"id": "z", "answers": ["x"]}]}`
 	s := newServer(t)

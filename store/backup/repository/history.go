@@ -110,7 +110,7 @@ type History struct {
 
 	Backups []Name // the oldest first
 	Origin  Origin
-	TooOld  bool // the cluster ran Cairn 1.x, and Backups is empty
+	TooOld  bool // its format is not read any longer, and Backups is empty
 	Empty   bool // no backup has a hunt; see Description.Empty
 
 	dismissed map[string]uint64

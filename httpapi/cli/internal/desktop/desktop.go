@@ -284,19 +284,6 @@ func (s *session) printAddresses(network string) {
 	}
 }
 
-// movingSteps is store.MovingAdvice for someone who uses no commands, and has not chosen the data directory.
-const movingSteps = `
-Your hunts were saved by Cairn 1, and this version cannot open them. They have not been changed.
-To bring them along:
-
-  1. Start Cairn 1.2.0. Under Results, export each hunt as "The hunt with its results". Then stop Cairn.
-  2. Rename this folder, for example to "data-old": %s
-  3. Start this version again, and make a new hunt from each file, with "Include teams and results".
-
-To start without your old hunts, only rename the folder.
-
-`
-
 // BeforeFatalExit implements server.Desktop. Corruption that a running node has met is found again by the next start.
 func (s *session) BeforeFatalExit(err error, code int) {
 	// A write can fail before the watcher has noticed that the data directory is gone.
@@ -309,12 +296,7 @@ func (s *session) BeforeFatalExit(err error, code int) {
 
 // reportFailure prints why the program ends with an exit code, and keeps that on the screen.
 func (s *session) reportFailure(err error, code int) {
-	if errors.Is(err, store.ErrTooOld) {
-		fmt.Fprintf(s.out, movingSteps, s.data())
-	} else {
-		fmt.Fprintf(s.out, "\nCairn has stopped because of a problem:\n\n  %s\n\n", term.Printable(err.Error()))
-	}
-
+	fmt.Fprintf(s.out, "\nCairn has stopped because of a problem:\n\n  %s\n\n", term.Printable(err.Error()))
 	if s.log != nil {
 		fmt.Fprintf(s.out, "Its log is %s\n", s.log.Name())
 	}

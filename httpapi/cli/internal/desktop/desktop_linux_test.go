@@ -1,7 +1,6 @@
 package desktop_test
 
 import (
-	"archive/zip"
 	"context"
 	"fmt"
 	"io"
@@ -293,23 +292,6 @@ func TestPhonesBehindTunnelHaveOwnLimits(t *testing.T) {
 			t.Errorf("%+v: the stranger got %d, and the guest %d", tt, stranger, guest)
 		}
 	}
-}
-
-func TestHuntsOf1xAreExplained(t *testing.T) {
-	c := newComputer(t)
-	data := filepath.Join(c.folder, "data")
-	files, err := zip.OpenReader("../../../../testdata/compat/1.2.0/data.zip")
-	c.must(err)
-	defer files.Close()
-	c.must(os.CopyFS(data, files))
-
-	text := c.doubleClick().await("Press Enter")
-	if !strings.Contains(text, "Start Cairn 1.2.0") || !strings.Contains(text, data) {
-		t.Errorf("the window does not say how to move:\n%s", text)
-	}
-
-	c.must(os.Rename(data, data+"-old"))
-	c.doubleClick().await(started)
 }
 
 func TestErrorKeepsWindowOpen(t *testing.T) {

@@ -231,10 +231,6 @@ func listDestination(ctx context.Context, a *command.App, stored server.Backups)
 	if err != nil {
 		return err
 	}
-	if listing.HasTooOld {
-		fmt.Fprintln(a.Stderr, "Warning: the destination also has backups of Cairn 1.x, which are not listed. "+
-			"This version neither restores nor deletes them.")
-	}
 
 	type row struct {
 		scheduled.Stored

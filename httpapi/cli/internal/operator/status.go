@@ -64,10 +64,6 @@ func criticalError(s *client.Status) error {
 			codes[w.Code] = true
 		}
 	}
-	// A node of version 2.0.0 has no warning for a lost quorum.
-	if slices.ContainsFunc(s.Partitions.Partitions, func(p rest.Partition) bool { return p.State == "quorum_lost" }) {
-		codes[condition.QuorumLost.Code] = true
-	}
 
 	if len(codes) == 0 {
 		return nil

@@ -1,6 +1,6 @@
 /** The runs of a hunt share their sheets, which link to the first run. This finds the run that such a link means. */
 
-import { api, asApiError, body } from './api';
+import { api, body } from './api';
 import type { Hunt, Schemas } from './model';
 import { huntId, huntPath } from './page';
 
@@ -62,13 +62,7 @@ export function followLastRun(): boolean {
 
 /** Returns the run of a join code, or else the newest open one. It is undefined if that is the page's, or unknown. */
 export async function findOtherRun(codes: Schemas['RunSearch'] = {}, hunt = huntId): Promise<string | undefined> {
-  try {
-    const found = await body(api.POST('/v1/hunts/{hunt}/runs:find', { params: { path: { hunt } }, body: codes }));
-    return found.hunt === huntId ? undefined : found.hunt;
-  } catch (cause) {
-    // During an upgrade, a node of version 2.0 may get the request. It rejects the code, and finds a run without it.
-    const { registration_code, ...older } = codes;
-    const isRejected = asApiError(cause).problem.errors?.some(({ path }) => path === 'registration_code');
-    return registration_code && isRejected ? findOtherRun(older, hunt) : undefined;
-  }
+  const request = api.POST('/v1/hunts/{hunt}/runs:find', { params: { path: { hunt } }, body: codes });
+  const found = await body(request).catch(() => undefined);
+  return found?.hunt === huntId ? undefined : found?.hunt;
 }

@@ -9,7 +9,6 @@ import { Chip } from '../../ui/Callout';
 import { asApiError, useHunt, UserError, type Schemas } from '../data';
 import { awaitsUpgrade } from '../data/errors';
 import { useClues } from '../live/clues';
-import { useRepair } from '../live/Guesses';
 import { attempt, Menu, Panel } from '../ui';
 import { saveMark, type TimedReport } from './reportQuery';
 
@@ -25,7 +24,6 @@ const needsLook = (answer: Answer) => answer.near_miss || answer.marked || (answ
 /** Saves marks in the order of the presses, and shows each from when it is saved until the report has it. */
 function useMarking(report: TimedReport) {
   const { id } = useHunt();
-  const { open, dialog } = useRepair();
   const [presses, setPresses] = useState<{ clue: string; mark: Mark; savedAt?: number }[]>([]);
   const queue = useRef<Promise<unknown>>(Promise.resolve());
 
@@ -40,11 +38,7 @@ function useMarking(report: TimedReport) {
         setPresses((all) => all.map((each) => (each === made ? { ...made, savedAt: performance.now() } : each)));
       } catch (cause) {
         setPresses((all) => all.filter((each) => each !== made));
-        // Until an upgrade is finalized, a hunt can have further answers, but no marks.
-        const mustWait = awaitsUpgrade(asApiError(cause).problem);
-        const canAdd = mustWait && mark.right && !mark.solution && !mark.instead_of;
-        if (canAdd) open({ kind: 'accept', clue, answer: mark.answer });
-        else throw mustWait ? new UserError(frame.upgradePending) : cause;
+        throw awaitsUpgrade(asApiError(cause).problem) ? new UserError(frame.upgradePending) : cause;
       }
     });
   }
@@ -55,7 +49,7 @@ function useMarking(report: TimedReport) {
     const isSaved = ({ savedAt }: (typeof own)[number]) => savedAt !== undefined;
     return { saving: !own.every(isSaved), saved: own.findLast(isSaved)?.mark };
   }
-  return { press, pressed, dialog };
+  return { press, pressed };
 }
 
 type Marking = ReturnType<typeof useMarking>;
@@ -65,21 +59,17 @@ export function Marks({ report, all }: { report: TimedReport; all: boolean }) {
   const marking = useMarking(report);
   const clues = report.clues.filter(({ answers }) => answers?.some((answer) => all || needsLook(answer)));
 
-  // The dialog outlasts the list, which a report from a node of version 2.0 lacks.
+  if (clues.length === 0) return null;
+
   return (
-    <>
-      {clues.length > 0 && (
-        <Panel title={t.marks.title} hint={t.marks.help} flush>
-          <ol className="report-clues report-marks plain" aria-label={t.marks.title}>
-            {clues.map((clue) => (
-              <Question key={clue.clue} {...{ clue, all, marking }} index={report.clues.indexOf(clue)} />
-            ))}
-          </ol>
-          {report.more_answers && <p className="report-footer muted">{t.marks.more}</p>}
-        </Panel>
-      )}
-      {marking.dialog}
-    </>
+    <Panel title={t.marks.title} hint={t.marks.help} flush>
+      <ol className="report-clues report-marks plain" aria-label={t.marks.title}>
+        {clues.map((clue) => (
+          <Question key={clue.clue} {...{ clue, all, marking }} index={report.clues.indexOf(clue)} />
+        ))}
+      </ol>
+      {report.more_answers && <p className="report-footer muted">{t.marks.more}</p>}
+    </Panel>
   );
 }
 

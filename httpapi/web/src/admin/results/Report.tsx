@@ -107,7 +107,7 @@ function Answers({ clue, answers, canAccept, onAccept }: AnswersProps) {
 
 function Clues({ report, onAccept }: Props & RepairProps) {
   const { titleOf, byId } = useClues();
-  // For a clue with a key, Marks has the near misses, and in a lesson all answers. Version 2.0 sends no key.
+  // For a clue with a key, Marks has the near misses, and in a lesson all answers.
   const isLesson = useHunt().occasion === 'lesson';
   const [all, setAll] = useState(false);
   const shown = hardestFirst(report.clues).slice(0, all ? undefined : FIRST_CLUES);

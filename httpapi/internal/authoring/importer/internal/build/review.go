@@ -21,8 +21,8 @@ const (
 	reviewSeveralParts = "several_parts" // the task asks for several things
 )
 
-// storedReviews has what the clue of such a row says instead. Version 2.0 rejects a hunt with a word that it does not
-// know.
+// storedReviews has what the clue of such a row says instead. A hunt file has fewer words for a review than an
+// import's rows, and a node rejects a word that it does not know.
 var storedReviews = map[string]string{
 	reviewNoKey:        document.ReviewNoAnswer,
 	reviewBadOptions:   document.ReviewUnclear,

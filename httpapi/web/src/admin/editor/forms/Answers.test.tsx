@@ -116,9 +116,9 @@ test('in a lesson of version 2.0, a typo stays wrong if the teacher only tries "
   expect(screen.getByRole('checkbox', { name: /^A typo is wrong/ })).toBeChecked();
 });
 
-test('a setting that a node of version 2.0 does not know is said to wait for the upgrade', async () => {
+test('a field that a node of version 2.1 does not know is said to wait for the upgrade', async () => {
   await openEditor(lesson);
-  const unknown = { path: '', detail: 'unknown field "spelling"; known fields: after_end, attempts' };
+  const unknown = { path: '', detail: 'unknown field "defaults"; known fields: after_end, attempts' };
   onCheck((draft) => ({ errors: draft.spelling ? [unknown] : [] }));
 
   await toggleSpelling();

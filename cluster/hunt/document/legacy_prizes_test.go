@@ -36,7 +36,7 @@ func TestWithoutRemovedSettings(t *testing.T) {
 		}
 
 		// The draft is unchanged, and is not valid as a hunt file.
-		if _, err := ParseYAML(draft.YAML()); !strings.Contains(fmt.Sprint(err), "was removed in Cairn 2.0") {
+		if _, err := ParseYAML(draft.YAML()); !strings.Contains(fmt.Sprint(err), "unknown field") {
 			t.Errorf("%s: as a hunt file, the error is %v", tt.settings, err)
 		}
 	}

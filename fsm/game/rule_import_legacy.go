@@ -7,6 +7,32 @@ import (
 	"cairn/fsm/partition"
 )
 
+// This file only reads stored data: it converts the events of archives that Cairn 1.x wrote. Logs have such imports
+// too, so its results must never change.
+
+// convertPrice sets the price of an event of Cairn 1.2, which recorded none. There, every action cost what the current
+// rules said, even if that was more than the team had been shown. Only a deleted hint or skip cost what was paid. It is
+// called when an archive without prices is imported.
+func convertPrice(h *state.Ruleset, e event) {
+	key, price := priceOfEvent(e)
+	if price == nil {
+		return
+	}
+
+	terms, listed := h.ListedTerms(key)
+	switch e := e.(type) {
+	case *submitted:
+		e.price.IfSolved = terms.IfSolved
+	case *hintTaken:
+		*price = state.PriceOf(e.cost, e.penalty)
+	case *skipped:
+		*price = state.PriceOf(e.cost, e.penalty)
+	}
+	if listed {
+		*price = terms.Price
+	}
+}
+
 // A release is the moment at which a team got a clue. Up to version 1.2, Cairn did not record releases, but derived
 // them from a team's final state. Its archives state the release of a solve only if an edit had replaced the clue's
 // gate, which decides when the clue unlocks. An import repeats that derivation once, and records the outcome, so that

@@ -2,40 +2,18 @@ package document
 
 import (
 	"context"
-	"slices"
 	"strconv"
 
 	"cairn/cluster/hunt/document/internal/display"
 )
 
-// Up to version 1.2, Cairn awarded prizes by the final ranks. This file has what remains of those settings. A hunt file
-// that has them is rejected, because its author can decide what replaces them. An archive is converted.
+// This file only reads stored data: the hunt file in an archive of Cairn 1.x, which may have prizes by rank. In any
+// other hunt file, those settings are unknown fields.
 
 const onePrizePerTeam = "one_prize_per_team"
 
 // rankSettings are the removed settings of a Prize.
 var rankSettings = []string{"rank", "division", "category", "each"}
-
-// isRemoved reports whether a field was removed from the struct that object points to.
-func isRemoved(object any, field string) bool {
-	switch object.(type) {
-	case *Document:
-		return field == onePrizePerTeam
-	case *Prize:
-		return slices.Contains(rankSettings, field)
-	}
-	return false
-}
-
-// rejectRemoved reports a removed field, and says what to do.
-func (in inputValue) rejectRemoved(field string) {
-	if field != "rank" {
-		in.problem("was removed in Cairn 2.0, together with prizes by rank; delete it")
-		return
-	}
-	in.problem("was removed in Cairn 2.0, where the results say who won. Delete it, and set count unless there are " +
-		"codes. After the end, give the giveaway to the winners yourself")
-}
 
 // WithoutRemovedSettings returns the draft's document, as Parse does, but drops the settings of prizes by rank instead
 // of rejecting them. It returns a warning for each prize or setting that it has changed or dropped.
