@@ -1,6 +1,6 @@
 /**
- * Mirror writing. Its letters are strokes, because flipped text would leave the answer in the picture's source. So would
- * the library hersheytext, which names the letter of each path.
+ * Mirror writing. Its letters are strokes, because flipped text would leave the answer in the picture's source. So
+ * would the library hersheytext, which names the letter of each path.
  */
 
 import { drawStrokes, drawWords } from './drawing';
