@@ -18,8 +18,8 @@ func TestWithoutRemovedSettings(t *testing.T) {
 		{"prizes: [{id: p, rank: 1, each: division}]", `"id":"h"`, 1},
 		{"prizes: [{id: p, rank: [1, 2], codes: [A1, B2]}]", `[{"id":"p","codes":["A1","B2"]}]`, 1},
 		{"prizes: [{id: p, rank: [1, 2], codes: []}]", `"count":2`, 1},
-		{"prizes: [{id: p, rank: [3, 1]}]", "rank: was removed", 0},
-		{"prizes: [7, {rank: 1}]", "rank: was removed", 0},
+		{"prizes: [{id: p, rank: [3, 1]}]", `unknown field "rank"`, 0},
+		{"prizes: [7, {rank: 1}]", `unknown field "rank"`, 0},
 	} {
 		draft, err := ParseDraftYAML(t.Context(), []byte("id: h\nclues: [{id: a, answers: [x]}]\n"+tt.settings))
 		if err != nil {
