@@ -51,7 +51,8 @@ func TestProgramHasNoScaffolding(t *testing.T) {
 		for _, imported := range p.Imports {
 			// This library has its helpers for tests in its main package. Cairn calls none of them.
 			unavoidable := p.ImportPath == "github.com/hashicorp/raft" && imported == "testing"
-			if isScaffolding(imported) && !unavoidable {
+			ofRuntime := imported == "internal/synctest" // package sync needs it
+			if isScaffolding(imported) && !unavoidable && !ofRuntime {
 				t.Errorf("the program has %s, which imports %s", p.ImportPath, imported)
 			}
 		}
