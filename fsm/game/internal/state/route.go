@@ -35,7 +35,8 @@ func (r *route) stations() []Stop {
 // released at once, and the third when the team gets past either of them. The finish clue waits for all other stops.
 func (r *route) releaseTimes(u *Unlocks) []fsm.Time {
 	times := slices.Repeat([]fsm.Time{fsm.Never}, len(r.Stops))
-	passed := make([]fsm.Time, 0, 64) // when the earlier stops ceased to be pending, sorted
+	expected := min(u.T.Clues.Len()+r.Open, len(r.Stops))
+	passed := make([]fsm.Time, 0, expected) // when the earlier stops ceased to be pending, sorted
 	order := r.orderOf(u.H, u.T)
 	for step := range r.Stops {
 		open := r.Open
