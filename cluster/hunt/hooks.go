@@ -27,6 +27,7 @@ type hooks struct {
 	periods     *leader.Periods
 	aggregates  *aggregate.Server
 	snapshots   *standings.Snapshots
+	feeds       *organize.FeedCursors
 	privacy     *organize.Privacy
 	webhooks    *webhook.Service
 	maintenance []func(context.Context)
@@ -35,6 +36,7 @@ type hooks struct {
 
 // Hooks returns the hooks that the engine must be given.
 func (s *Service) Hooks() engine.Hooks {
+	feeds := organize.NewFeedCursors()
 	return &hooks{
 		meta:       s.meta,
 		huntCache:  s.Cache,
@@ -43,6 +45,7 @@ func (s *Service) Hooks() engine.Hooks {
 		periods:    s.periods,
 		aggregates: s.aggregates,
 		snapshots:  s.snapshots,
+		feeds:      feeds,
 		privacy:    s.Privacy,
 		webhooks:   s.Webhooks,
 		log:        s.log,
@@ -58,6 +61,7 @@ func (s *Service) Hooks() engine.Hooks {
 			s.Privacy.Maintain,
 			s.Privacy.EmptyTrash,
 			s.snapshots.Maintain,
+			feeds.Maintain,
 			s.notices.Maintain,
 			s.Offline.Maintain,
 			s.Prizes.Maintain,
@@ -286,7 +290,11 @@ func (k *hooks) evaluate(ctx context.Context, view engine.ViewFunc, q *game.Quer
 		return k.snapshots.Evaluate(ctx, view, q)
 	}
 	err = view(func(m *partition.Machine) (err error) {
-		resp, err = q.Evaluate(m)
+		if q.Number == organize.FeedQuery {
+			resp, err = k.feeds.Evaluate(m, q)
+		} else {
+			resp, err = q.Evaluate(m)
+		}
 		return err
 	})
 	return resp, err

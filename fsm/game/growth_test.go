@@ -3,6 +3,7 @@ package game
 import (
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -89,8 +90,9 @@ func TestRemovingTeamsTakesLinearWork(t *testing.T) {
 
 // readFeed returns the positions of all pages of a feed, and the number of pages.
 func readFeed(t testing.TB, m *machine, q view.ListFeed) (positions []view.FeedPosition, pages int) {
+	var cursor FeedCursor
 	for ; ; pages++ {
-		page, err := m.of("h", 1).ListFeed(q)
+		page, err := m.of("h", 1).ContinueFeed(&cursor, q)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -152,6 +154,47 @@ func TestSearchTakesLinearWork(t *testing.T) {
 		steps := countSteps(func() { _, pages = readFeed(t, m, q) })
 		if pages > guesses/8 || steps > 2*teams*guesses {
 			t.Errorf("%+v takes %d pages and %d steps", q, pages, steps)
+		}
+	}
+}
+
+func TestExportTakesLinearWork(t *testing.T) {
+	work := func(teams int) int {
+		m := populated(t, teams, 10)
+		return countSteps(func() { readFeed(t, m, view.ListFeed{Limit: 20}) })
+	}
+	if small, large := work(40), work(400); large > maxGrowth*small {
+		t.Errorf("40 teams take %d steps, and 400 take %d", small, large)
+	}
+}
+
+// TestFeedCursorChangesNoResult moves a cursor back and forth, while teams play, and are reset and deleted.
+func TestFeedCursorChangesNoResult(t *testing.T) {
+	const teams = 60
+	for _, q := range []view.ListFeed{{Limit: 9}, {Limit: 9, Answer: "answer 1"}} {
+		random := rand.New(rand.NewPCG(3, 4))
+		m, now := playedInTurns(t, random.Perm(teams), 20)
+		var cursor FeedCursor
+		for turn := range 300 {
+			want := must(m.of("h", 1).ListFeed(q)).Rows
+			if got := must(m.of("h", 1).ContinueFeed(&cursor, q)).Rows; !reflect.DeepEqual(got, want) {
+				t.Fatalf("turn %d: got %+v, want %+v", turn, got, want)
+			}
+
+			if q.Filter.Before = nil; len(want) > 0 && turn%100 != 0 {
+				q.Filter.Before = &want[random.IntN(len(want))].Position
+			}
+			team := random.IntN(teams)
+			switch e := to(benchTeam(team), fmt.Sprint("turn-", turn)); random.IntN(20) {
+			case 0:
+				applyAt(t, m, now, &ResetTeam{Envelope: e})
+			case 1:
+				applyAt(t, m, now, &DeleteTeam{Envelope: e})
+			case 2, 3, 4:
+				guess := benchSubmit(team, 100+turn)
+				guess.Version = 2
+				applyAt(t, m, now, guess)
+			}
 		}
 	}
 }

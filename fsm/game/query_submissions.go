@@ -12,14 +12,20 @@ import (
 )
 
 // The feed lists the submissions of all teams, newest first. Each team's submissions are already in the order of time,
-// so a query merges the teams' journals, and Apply needs to maintain no index. The cost is that each query takes one
-// step for each team.
+// so a query merges the teams' journals, and Apply needs to maintain no index. The cost is that a query takes one
+// step for each team, unless it continues a FeedCursor.
 
 // minFeedHeads is how many heads of its index.Feed a query may examine, besides one for each team. A search thus
 // spends no more on visiting the teams than on their submissions, however few of those it selects.
 const minFeedHeads = 2048
 
-func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, _ error) {
+// FeedCursor speeds up the reading of a feed page by page.
+type FeedCursor = index.FeedCursor
+
+func (r Reader) ListFeed(q view.ListFeed) (view.FeedPage, error) { return r.ContinueFeed(nil, q) }
+
+// ContinueFeed is ListFeed with a cursor, which may be nil.
+func (r Reader) ContinueFeed(c *FeedCursor, q view.ListFeed) (page view.FeedPage, _ error) {
 	h := r.hunt
 	var feed *index.Feed
 	heads := minFeedHeads
@@ -34,8 +40,7 @@ func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, _ error) {
 	case h == nil:
 		return page, nil
 	default:
-		feed = index.NewFeed(h.Teams.Len(), &q.Filter, h.feedSelector(&q))
-		h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool { feed.Add(t); return true })
+		feed = h.Feed(c, &q.Filter, h.feedSelector(&q))
 		heads += h.Teams.Len()
 	}
 

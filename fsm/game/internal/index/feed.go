@@ -63,26 +63,32 @@ func (f *Feed) Add(t *state.Team) {
 // Next returns the newest head that is left, or false. The heads include every selected submission. Each other head
 // stands for up to feedStride submissions that are not selected.
 func (f *Feed) Next() (FeedHead, bool) {
-	if !f.ordered {
-		for i := len(f.heads)/2 - 1; i >= 0; i-- {
-			f.sink(i)
-		}
-		f.ordered = true
-	}
-
+	f.order()
 	for len(f.heads) > 0 {
-		head := f.heads[0]
-		if !f.advance(&f.heads[0]) {
-			f.heads[0] = f.heads[len(f.heads)-1]
-			f.heads = f.heads[:len(f.heads)-1]
-		}
-		f.sink(0)
-
-		if head.Seq != view.WholeTeam {
+		if head := f.pop(); head.Seq != view.WholeTeam {
 			return head, true
 		}
 	}
 	return FeedHead{}, false
+}
+
+// order makes the heads a heap.
+func (f *Feed) order() {
+	for i := len(f.heads)/2 - 1; i >= 0 && !f.ordered; i-- {
+		f.sink(i)
+	}
+	f.ordered = true
+}
+
+// pop returns the newest head, and replaces it with the next head of its team, if there is one.
+func (f *Feed) pop() FeedHead {
+	head := f.heads[0]
+	if !f.advance(&f.heads[0]) {
+		f.heads[0] = f.heads[len(f.heads)-1]
+		f.heads = f.heads[:len(f.heads)-1]
+	}
+	f.sink(0)
+	return head
 }
 
 // advance moves a head to the team's next selected submission, or as far as feedStride allows. It returns false if the
