@@ -103,7 +103,8 @@ func (b *jsonBuilder) value(n *node, depth int) *Problem {
 		n.kind = textNode
 		n.text = token.String()
 		// The YAML parser reserves these characters (see yamlMask), so such a document could not be exported.
-		if strings.ContainsAny(n.text, "\uFDD0\uFDD1\uFDD2\uFDD3") {
+		// ContainsAny is slow, so their first byte is searched for first.
+		if strings.Contains(n.text, "\xEF") && strings.ContainsAny(n.text, "\uFDD0\uFDD1\uFDD2\uFDD3") {
 			return &Problem{Detail: message.Plain("the noncharacters U+FDD0 to U+FDD3 are not allowed"), Line: b.line}
 		}
 	case '[':

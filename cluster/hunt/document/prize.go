@@ -108,7 +108,12 @@ func (d *Document) prizes() (list []rules.Prize) {
 // checkPrizes checks each prize, and that no code could go to two teams. Its problems quote no code.
 func (v *validator) checkPrizes(d *Document) {
 	type position struct{ prize, code int }
-	seen := map[string]position{}
+	codes := 0
+	for i := range d.Prizes {
+		codes += len(d.Prizes[i].Codes)
+	}
+	seen := make(map[string]position, codes)
+
 	for i, p := range d.Prizes {
 		path := at("prizes", i)
 		if p.PerAddress != 0 && p.Clue == "" && !v.failed(under(path, "clue")) {

@@ -37,12 +37,16 @@ func StoredPrizeCodes(data []byte) (codes []string, _ error) {
 func (d *Document) PrizeCodesAddedSince(before *Document) map[string]bool {
 	added := map[string]bool{}
 	for i := range d.Prizes {
+		// Most edits leave the codes as they are.
+		if before != nil && i < len(before.Prizes) && slices.Equal(d.Prizes[i].Codes, before.Prizes[i].Codes) {
+			continue
+		}
 		for _, code := range d.Prizes[i].Codes {
 			added[foldCode(code)] = true
 		}
 	}
 
-	for i := 0; before != nil && i < len(before.Prizes); i++ {
+	for i := 0; len(added) > 0 && before != nil && i < len(before.Prizes); i++ {
 		for _, code := range before.Prizes[i].Codes {
 			delete(added, foldCode(code))
 		}
