@@ -27,7 +27,9 @@ var (
 // Escape inserts an apostrophe wherever a spreadsheet could start a formula in a cell of a file with the given
 // delimiter. Apostrophes that are already there get another one, so that Unescape restores the text.
 func Escape(text string, delimiter rune) string {
-	if !strings.ContainsAny(text, "-=+@＝＋－＠") {
+	// A table can have millions of cells, and ContainsAny is slow for a set that is not ASCII.
+	mayHaveWideSign := strings.Contains(text, "\xEF") // the first byte of each
+	if !strings.ContainsAny(text, "-=+@") && !mayHaveWideSign {
 		return text
 	}
 

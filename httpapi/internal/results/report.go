@@ -110,9 +110,13 @@ func (s Sheet) WriteReport(w io.Writer, doc *document.Document, teams []standing
 		header = append(header, title+" ("+labels.of("outcome")+")")
 	}
 
+	positions := make(map[fsm.ClueID]int, len(doc.Clues))
+	for i := range doc.Clues {
+		positions[doc.Clues[i].ID] = i
+	}
 	rows := func(add func(row) error) error {
 		return outcomes(s.reportOrder(teams), func(team *view.TeamOutcomes) error {
-			return add(reportLine(doc, team, labels, len(columns)))
+			return add(reportLine(doc, positions, team, labels, len(columns)))
 		})
 	}
 	return s.write(w, table{header: header, length: len(teams), rows: rows})
@@ -160,24 +164,27 @@ func hasDeletedPoints(doc *document.Document) bool {
 	})
 }
 
-// reportLine returns the first of the columns about a team, followed by those of the clues.
-func reportLine(doc *document.Document, team *view.TeamOutcomes, labels Labels, columns int) row {
+// reportLine returns the first of the columns about a team, followed by those of the clues. positions has the index
+// of each clue in doc.
+func reportLine(
+	doc *document.Document, positions map[fsm.ClueID]int, team *view.TeamOutcomes, labels Labels, columns int,
+) row {
 	// An absent team gets empty cells, because a zero would be taken for a grade.
 	present := team.Uncounted != view.TeamAbsent
 	number := func(n int64) any { return cellIf(present, n) }
 
-	cells := make(map[fsm.ClueID]view.OutcomeCell, len(team.Cells))
-	for _, cell := range team.Cells {
-		cells[cell.Clue] = cell
+	var outcomeCells [view.ClueOutcomes]any
+	for outcome := range view.ClueOutcomes {
+		outcomeCells[outcome] = labels.of(outcome.String())
 	}
 	status := labels.of(team.Uncounted)
 	pending := labels.of(view.OutcomePending.String())
 	points := make(row, len(doc.Clues))
 	outcomes := make(row, len(doc.Clues))
-	for i := range doc.Clues {
-		if cell, assigned := cells[doc.Clues[i].ID]; assigned && present {
+	for _, cell := range team.Cells {
+		if i, exists := positions[cell.Clue]; exists && present {
 			points[i] = cell.Points
-			outcomes[i] = labels.of(cell.Outcome.String())
+			outcomes[i] = outcomeCells[cell.Outcome]
 			if cell.Outcome == view.OutcomePending { // the percentage is not final
 				points[i] = nil
 				status = cmp.Or(status, pending)

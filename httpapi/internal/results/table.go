@@ -6,6 +6,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"io"
+	"strconv"
 	"time"
 
 	"golang.org/x/text/language"
@@ -80,6 +81,8 @@ func csvCell(cell any, delimiter rune) string {
 		return ""
 	case string:
 		return spreadsheet.Escape(cell, delimiter)
+	case int64:
+		return strconv.FormatInt(cell, 10)
 	case time.Time: // with an offset, spreadsheets would read it as text
 		return cell.Format(time.DateTime)
 	case time.Duration:
