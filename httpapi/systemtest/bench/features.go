@@ -128,7 +128,10 @@ func (p *featuresBench) runScenario(
 			if row != nil {
 				row.add(isBaseline, used)
 			}
-			if err == nil || (isBaseline && errors.Is(err, features.ErrUnsupported)) {
+
+			// Without a needed step, the baseline's later rows would time other work, so that is reported.
+			isNewFeature := isBaseline && !step.Needed && errors.Is(err, features.ErrUnsupported)
+			if err == nil || isNewFeature {
 				continue
 			}
 			if ctx.Err() != nil {

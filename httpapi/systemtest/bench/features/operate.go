@@ -58,7 +58,7 @@ var membership = Scenario{
 		cli("backup verify saved.backup"),
 		cli("backup restore saved.backup --data restored --undo-deletions"),
 		api(rest.DeleteHunt).needed(),
-		cli("backup restore-hunt saved.backup h --undo-deletions").needed(),
+		cli("backup restore-hunt saved.backup h").needed(),
 
 		act("restart", restartNode),
 		act("two nodes join", joinTwoNodes),
