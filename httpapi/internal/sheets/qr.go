@@ -3,11 +3,10 @@ package sheets
 import (
 	"fmt"
 	"html/template"
-	"image/color"
+	"strconv"
 	"strings"
 
-	"github.com/boombuler/barcode"
-	"github.com/boombuler/barcode/qr"
+	qr "github.com/piglig/go-qr"
 )
 
 // quietZone is the light margin that ISO/IEC 18004 requires, in modules.
@@ -17,12 +16,12 @@ const quietZone = 4
 const MaxQRBytes = 2331
 
 // QR is a QR code, including its quiet zone.
-type QR struct{ code barcode.Barcode }
+type QR struct{ code *qr.QrCode }
 
-// NewQR encodes text at error correction level M, which tolerates 15 % damage. It fails
-// if the text exceeds MaxQRBytes.
+// NewQR encodes text at error correction level M, which tolerates 15 % damage, or at a higher level if that takes
+// no more space. It fails if the text exceeds MaxQRBytes.
 func NewQR(text string) (QR, error) {
-	code, err := qr.Encode(text, qr.M, qr.Unicode)
+	code, err := qr.EncodeBinary([]byte(text), qr.Medium)
 	if err != nil {
 		return QR{}, fmt.Errorf("encode a QR code of %d bytes: %w", len(text), err)
 	}
@@ -32,21 +31,16 @@ func NewQR(text string) (QR, error) {
 // newPostedQR encodes text at level H, which tolerates 30 % damage, for a sheet that is exposed to rain and dirt.
 // A text of more than 1,273 bytes has the level of NewQR.
 func newPostedQR(text string) (QR, error) {
-	if code, err := qr.Encode(text, qr.H, qr.Unicode); err == nil {
+	if code, err := qr.EncodeBinary([]byte(text), qr.High); err == nil {
 		return QR{code}, nil
 	}
 	return NewQR(text)
 }
 
-func (q QR) size() int { return q.code.Bounds().Dx() + 2*quietZone }
+func (q QR) size() int { return q.code.Size() + 2*quietZone }
 
 // dark reports whether a module is dark. Positions in the quiet zone and beyond it are light.
-func (q QR) dark(x, y int) bool {
-	x -= quietZone
-	y -= quietZone
-	n := q.code.Bounds().Dx()
-	return x >= 0 && y >= 0 && x < n && y < n && color.GrayModel.Convert(q.code.At(x, y)).(color.Gray).Y < 128
-}
+func (q QR) dark(x, y int) bool { return q.code.Module(x-quietZone, y-quietZone) }
 
 // SVG draws the code at most width CSS pixels wide. Scanners need modules of equal,
 // whole-pixel size on an opaque background.
@@ -54,7 +48,8 @@ func (q QR) SVG(label string, width int) template.HTML {
 	n := q.size()
 
 	// Each horizontal run of dark modules is one rectangle.
-	var path strings.Builder
+	var path []byte
+	write := func(command string, n int) { path = strconv.AppendInt(append(path, command...), int64(n), 10) }
 	for y := range n {
 		for x := 0; x < n; x++ {
 			start := x
@@ -62,7 +57,11 @@ func (q QR) SVG(label string, width int) template.HTML {
 				x++
 			}
 			if x > start {
-				fmt.Fprintf(&path, "M%d %dh%dv1H%[1]dz", start, y, x-start)
+				write("M", start)
+				write(" ", y)
+				write("h", x-start)
+				write("v1H", start)
+				path = append(path, 'z')
 			}
 		}
 	}
@@ -71,7 +70,7 @@ func (q QR) SVG(label string, width int) template.HTML {
 	return template.HTML(fmt.Sprintf(
 		`<svg class="qr" role="img" aria-label="%[4]s" viewBox="0 0 %[1]d %[1]d" width="%[2]d" height="%[2]d" shape-rendering="crispEdges">`+
 			`<path d="M0 0h%[1]dv%[1]dH0z" fill="#fff"/><path d="%[3]s"/></svg>`,
-		n, pixels, path.String(), template.HTMLEscapeString(label),
+		n, pixels, path, template.HTMLEscapeString(label),
 	))
 }
 
