@@ -109,6 +109,10 @@ func (c *Cache) Cached(ref fsm.HuntRef) *Hunt {
 	return nil
 }
 
+// InUse returns the hunts that this node has compiled, the least recently used first. It does not count as a use. A
+// hunt may have changed or been deleted since.
+func (c *Cache) InUse() []*Hunt { return c.lru.Values() }
+
 // Exists reports whether this node's copy of the catalog has a hunt.
 func (c *Cache) Exists(hunt fsm.Incarnation) bool {
 	_, ok := c.meta.State().HuntByIncarnation(hunt)

@@ -28,8 +28,6 @@ func packCodes(d *document.Document) []string { return keygraph.New(d).Codes() }
 type packConfig struct {
 	// Secret is the same for all versions of the hunt.
 	Secret seal.Key
-	// CodeKeys has the result of seal.DeriveCode for each of packCodes. Only preparedPack.Pack reads it.
-	CodeKeys map[string]seal.Key
 	// MediaTypes has the content type of each upload by its id. Other uploads are left out of packs.
 	MediaTypes map[string]string
 }
@@ -38,12 +36,11 @@ type packConfig struct {
 //
 // Its methods take a team as its partition has returned it, with its route.
 type preparedPack struct {
-	sealer   *keygraph.Sealer
-	codeKeys map[string]seal.Key
-	level    feature.Level
-	public   []byte
-	media    map[seal.Node][]string
-	size     int
+	sealer *keygraph.Sealer
+	level  feature.Level
+	public []byte
+	media  map[seal.Node][]string
+	size   int
 }
 
 // preparePack encodes the sections of a valid document in its language. It returns TooLarge if they exceed 16 MiB.
@@ -55,11 +52,10 @@ func preparePack(d *document.Document, config packConfig) (*preparedPack, error)
 	}
 
 	c := &preparedPack{
-		sealer:   b.graph.Sealer(config.Secret, b.sections),
-		codeKeys: config.CodeKeys,
-		level:    feature.Oldest,
-		public:   public,
-		media:    b.media,
+		sealer: b.graph.Sealer(config.Secret, b.sections),
+		level:  feature.Oldest,
+		public: public,
+		media:  b.media,
 	}
 
 	// A phone with an older release can play a hunt that uses no later feature, so the pack states the lowest level.
@@ -88,8 +84,9 @@ func (c *preparedPack) header(t *view.Team) payload.Header {
 }
 
 // Pack returns a team's encoded payload.Pack, and the media ids of its files, which must not reach the team.
-func (c *preparedPack) Pack(t *view.Team) (data []byte, media []string, err error) {
-	sealed, err := c.sealer.Pack(t, c.codeKeys)
+// codeKeys has the result of seal.DeriveCode for each of packCodes.
+func (c *preparedPack) Pack(t *view.Team, codeKeys map[string]seal.Key) (data []byte, media []string, err error) {
+	sealed, err := c.sealer.Pack(t, codeKeys)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -14,8 +14,7 @@ import (
 const (
 	// maxCodes is the number of generated codes beyond which a hunt's packs are TooLarge.
 	maxCodes = 5_000
-	// deriveTimeout bounds the time for which one request derives keys. There is no background work, so a hunt
-	// whose packs are not requested costs nothing.
+	// deriveTimeout bounds the time for which one call derives keys, so that a phone gets a response with the progress.
 	deriveTimeout = 4 * time.Second
 )
 

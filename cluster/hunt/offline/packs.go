@@ -52,8 +52,13 @@ func (s *Service) Pack(ctx context.Context, session *access.Session, has func(id
 		return p, nil
 	}
 
+	// Only a new pack needs the keys of the codes, so a phone that has its pack never waits for their derivation.
+	keys, err := s.loadKeys(ctx, session.Hunt())
+	if err != nil {
+		return nil, err
+	}
 	var media []string
-	if p.Data, media, err = c.prepared.Pack(t); err != nil {
+	if p.Data, media, err = c.prepared.Pack(t, keys); err != nil {
 		return nil, err
 	}
 
@@ -171,20 +176,14 @@ func (s *Service) loadContents(ctx context.Context, h *compiled.Hunt) (contents,
 }
 
 func (s *Service) prepare(ctx context.Context, h *compiled.Hunt, index fileIndex) (*preparedPack, error) {
-	secret := s.secret(h)
-	keys, err := s.loadKeys(ctx, h)
-	if err != nil {
-		return nil, err
-	}
-
 	types := map[string]string{}
 	for id, f := range index.byID {
 		types[id] = f.blob.Type
 	}
 
 	var prepared *preparedPack
-	err = s.huntCache.WithLease(ctx, h.Tenant(), func(context.Context) (err error) {
-		prepared, err = preparePack(h.Document, packConfig{Secret: secret, CodeKeys: keys, MediaTypes: types})
+	err := s.huntCache.WithLease(ctx, h.Tenant(), func(context.Context) (err error) {
+		prepared, err = preparePack(h.Document, packConfig{Secret: s.secret(h), MediaTypes: types})
 		return err
 	})
 	return prepared, err

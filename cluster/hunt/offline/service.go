@@ -4,6 +4,7 @@ package offline
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"cairn/cluster/admission"
@@ -35,6 +36,8 @@ type Service struct {
 	keys     cache.Fair[fsm.Incarnation, codeKeys]
 	indexes  cache.Fair[fsm.Incarnation, fileIndex]
 	contents cache.Fair[contentsKey, contents]
+
+	derivedAhead map[fsm.Incarnation]*atomic.Uint64 // the documentVersion that is done; only deriveAhead uses the map
 }
 
 // New returns the service of a node.
@@ -59,12 +62,13 @@ func New(
 	return s
 }
 
-// Maintain drops what is cached of deleted hunts.
-func (s *Service) Maintain(context.Context) {
+// Maintain drops what is cached of deleted hunts, and derives the keys of codes before phones ask for them.
+func (s *Service) Maintain(ctx context.Context) {
 	deleted := func(hunt fsm.Incarnation) bool { return !s.huntCache.Exists(hunt) }
 	s.keys.RemoveFunc(deleted)
 	s.indexes.RemoveFunc(deleted)
 	s.contents.RemoveFunc(func(key contentsKey) bool { return deleted(key.hunt) })
+	s.deriveAhead(ctx)
 }
 
 // errEdited reports that the inputs of a response belong to different documents.

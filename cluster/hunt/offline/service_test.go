@@ -24,6 +24,7 @@ import (
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/controller/catalog"
 )
 
 // derivationTime is the virtual duration of a key derivation.
@@ -168,6 +169,57 @@ func TestManyCodesDoNotDelayOtherHunts(t *testing.T) {
 		}
 		if cpus := float64(2010*derivationTime) / float64(time.Since(began)); cpus < 0.8 || cpus > 1.05 {
 			t.Errorf("derivations took %.2f of 2 CPUs, want one", cpus)
+		}
+	})
+}
+
+func TestKeysAreDerivedBeforeAPhoneAsks(t *testing.T) {
+	withCluster(t, 1, func(t *testing.T, c *cluster) {
+		wantDerivations := func(when string, want int64) {
+			if got := c.derivations.Swap(0); got != want {
+				t.Errorf("%s: %d derivations, want %d", when, got, want)
+			}
+		}
+		for _, step := range []struct {
+			change func(fsm.HuntID, string, int)
+			codes  int
+			want   int64
+		}{{c.create, 500, 500}, {c.edit, 510, 10}} {
+			step.change("trail", "", step.codes)
+			c.nodes[0].Offline.Maintain(t.Context())
+			wantDerivations("in the background", step.want)
+
+			must(c.tryPack(0, "trail"))
+			c.nodes[0].Offline.Maintain(t.Context())
+			wantDerivations("for the pack, and in the next round", 0)
+		}
+	})
+}
+
+func TestClosedHuntIsNotPrepared(t *testing.T) {
+	withCluster(t, 1, func(t *testing.T, c *cluster) {
+		c.create("trail", "", 10)
+		must(c.Metadata().Propose(t.Context(), &catalog.SetHuntState{Now: c.Now(), Hunt: "trail", State: "closed"}))
+		c.nodes[0].Offline.Maintain(t.Context())
+		if n := c.derivations.Load(); n != 0 {
+			t.Errorf("%d derivations", n)
+		}
+	})
+}
+
+func TestPhoneWithItsPackNeedsNoKeysAfterARestart(t *testing.T) {
+	withCluster(t, 2, func(t *testing.T, c *cluster) {
+		c.create("trail", "", 20)
+		stored := c.pack(0, "trail")
+		c.derivations.Store(0)
+
+		const restarted = 1
+		c.aggregator = restarted
+		has := func(id string) bool { return id == stored.ID }
+		pack := must(c.nodes[restarted].Offline.Pack(t.Context(), c.session(restarted, "trail"), has))
+		checkpoint := must(c.nodes[restarted].Offline.Checkpoint(t.Context(), c.session(restarted, "trail")))
+		if n := c.derivations.Load(); n != 0 || pack.ID != stored.ID || checkpoint.Pack != stored.ID {
+			t.Errorf("after %d derivations the ids are %s and %s, want %s", n, pack.ID, checkpoint.Pack, stored.ID)
 		}
 	})
 }
