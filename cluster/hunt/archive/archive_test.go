@@ -2,13 +2,16 @@ package archive
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/partition"
 )
 
 // lines has each kind of value. It pins the format: a change here needs a new version.
@@ -21,7 +24,7 @@ const lines = `{"team":"red","at":"2026-05-01T09:00:00.000000Z","key":"k0","even
 
 // recode parses a line and encodes it again.
 func recode(text []byte) ([]byte, error) {
-	l, err := parseLine(text)
+	l, err := new(lineParser).parse(text)
 	if err != nil {
 		return nil, err
 	}
@@ -30,13 +33,77 @@ func recode(text []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return appendLine(nil, l.Team, &x, &rec)
+	var out bytes.Buffer
+	err = newLineWriter(&out).write(l.Team, &x, &rec)
+	return out.Bytes(), err
 }
 
 func TestLines(t *testing.T) {
 	for line := range strings.Lines(lines) {
 		if got, err := recode([]byte(line)); string(got) != line {
 			t.Errorf("got %s (%v), want %s", got, err, line)
+		}
+	}
+}
+
+func TestLinesOfOtherPrograms(t *testing.T) {
+	const want = `{"team":"red","key":"k\u2028é","events":[{"type":"submitted","number":1,"verdict":"correct","answer":"a` +
+		"\ufffd\"}]}\n"
+	for _, line := range []string{
+		` { "events" : [ { "answer" : "a\ufffd", "verdict" : "correct", "number" : 1, "type" : "submitted" } ],` +
+			` "key" : "k\u2028\u00e9", "team" : "red" } ` + "\r",
+		`{"Team":"red","at":null,"key":"k\u2028é","events":[{"t\u0079pe":"submitted","number":2,"number":1,` +
+			`"verdict":"correct","ranked":false,"cost":null,"answer":"a` + "\xff\"}]}",
+	} {
+		if got, err := recode([]byte(line)); string(got) != want {
+			t.Errorf("%s: got %s (%v)", line, got, err)
+		}
+	}
+}
+
+func TestMalformedLines(t *testing.T) {
+	const guess = `{"team":"red","events":[{"type":"submitted","verdict":"correct",%s}]}`
+	for line, want := range map[string]string{
+		`[]`:                                      "must be a JSON object",
+		`{"team":"red","events":[7]}`:             "must be a JSON object",
+		`{"team":"red","events":{}}`:              "1 to 8 elements",
+		`{"team":"red"}`:                          "1 to 8 elements",
+		`{"team":"red","events":[{"type":7}]}`:    "unknown type",
+		`{"team":"red","events":[{}]}`:            "unknown type",
+		`{"team":"red","events":[{"type"`:         "EOF",
+		`{"team":"red","color":1}`:                `unknown field "color"`,
+		`{"team":"red","at":5}`:                   "field at",
+		`{"team":"red"} {}`:                       "text follows",
+		`{"team":"Red Team"}`:                     "not a valid id",
+		fmt.Sprintf(guess, `"number":4294967296`): "field number",
+		fmt.Sprintf(guess, `"number":-1`):         "field number",
+		fmt.Sprintf(guess, `"cost":1.5`):          "field cost",
+		fmt.Sprintf(guess, `"answer":7`):          "field answer",
+		fmt.Sprintf(guess, `"ranked":"true"`):     "field ranked",
+	} {
+		if _, err := recode([]byte(line)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", line, err, want)
+		}
+	}
+}
+
+// A partition folds a team's whole journal for each batch, so a long journal must take few of them.
+func TestBatchesFillALogEntry(t *testing.T) {
+	for _, answer := range []int{1, 100, 4000} {
+		var sizes []int
+		r := eventReader{seen: map[fsm.TeamID]bool{}, handle: func(b *Batch) error {
+			sizes = append(sizes, len(game.Encode(&game.ImportTeam{Excerpt: b.Excerpt}).Body))
+			return nil
+		}}
+		for i := 0; len(sizes) < 2; i++ {
+			if err := r.add(fmt.Appendf(nil,
+				`{"team":"red","events":[{"type":"submitted","clue":"%064d","verdict":"correct","answer":%q}]}`,
+				i%2000, strings.Repeat("x", answer))); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if slices.Min(sizes) < partition.MaxEntry*2/3 || slices.Max(sizes) > batchBytes+100 {
+			t.Errorf("with answers of %d bytes, the commands have %v bytes", answer, sizes)
 		}
 	}
 }

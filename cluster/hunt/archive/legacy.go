@@ -38,10 +38,10 @@ func (a *Archive) HuntWarnings(h *compiled.Hunt) document.Problems {
 
 // dropRankOfPrize deletes the two fields that only the win of a prize by rank had. The event stays even if its prize is
 // dropped, because other events refer to a team's lines by their numbers.
-func dropRankOfPrize(eventType string, fields map[string]json.RawMessage) {
+func dropRankOfPrize(eventType string, fields *members) {
 	if eventType == "prize" {
-		delete(fields, "rank")
-		delete(fields, "list")
+		fields.take("rank")
+		fields.take("list")
 	}
 }
 
@@ -62,11 +62,11 @@ func (c *startCheck) observe(l *line) {
 		c.team, c.start, c.firstSolve = l.Team, 0, 0
 	}
 	for _, event := range l.Events {
-		if text, ok := event["starts_at"]; ok {
+		if text := event.get("starts_at"); text != nil {
 			c.start = 0
 			_ = json.Unmarshal(text, &c.start) // parseEvent reports a malformed time
 		}
-		if c.firstSolve == 0 && string(event["type"]) == `"solved"` {
+		if c.firstSolve == 0 && string(event.get("type")) == `"solved"` {
 			c.firstSolve = l.At
 		}
 	}

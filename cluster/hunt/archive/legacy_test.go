@@ -20,7 +20,7 @@ func TestStartsAfterSolves(t *testing.T) {
 		"corrected" + solve, "corrected" + late, "corrected" + early,
 		"plain" + solve,
 	} {
-		l, err := parseLine([]byte(`{"team":"` + text))
+		l, err := new(lineParser).parse([]byte(`{"team":"` + text))
 		if err != nil {
 			t.Fatal(err)
 		}

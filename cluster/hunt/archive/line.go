@@ -2,16 +2,18 @@ package archive
 
 import (
 	"bytes"
-	"cmp"
+	"encoding"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
@@ -21,73 +23,174 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// line is a line of events.ndjson: the record of one request. The names of the events' types and
-// fields come from package game; this file decides only how each kind of value is written.
+// line is a line of events.ndjson: the record of one request. The names of the events' types and fields come from
+// package game; this file and linewriter.go decide only how each kind of value is written.
 type line struct {
-	Team   fsm.TeamID                   `json:"team"`
-	At     fsm.Time                     `json:"at"`
-	Key    string                       `json:"key"`
-	Score  int64                        `json:"score"`
-	Events []map[string]json.RawMessage `json:"events"`
+	Team   fsm.TeamID
+	At     fsm.Time
+	Key    string
+	Score  int64
+	Events []members
 }
 
-// appendLine appends the line of a record to b. It leaves out the fields that are zero.
-func appendLine(b []byte, team fsm.TeamID, x *game.Excerpt, rec *game.ExcerptRecord) (_ []byte, err error) {
-	out := bytes.NewBuffer(b)
-	enc := json.NewEncoder(out)
-	enc.SetEscapeHTML(false)
-	writeField := func(name string, value any) {
-		if v := reflect.ValueOf(value).Elem(); err == nil && !v.IsZero() {
-			out.WriteString(`,"` + name + `":`)
-			err = enc.Encode(jsonValue(v))
-			out.Truncate(out.Len() - 1) // the encoder's newline
+// members are those of a JSON object. An event has only a few, so a search is much faster than building a map.
+type members []member
+
+// member refers to the text that it was parsed from.
+type member struct {
+	name  []byte // without quotes and escapes
+	value jsontext.Value
+}
+
+// get returns the value of the last member with a name, or nil.
+func (list members) get(name string) jsontext.Value {
+	for i := len(list) - 1; i >= 0; i-- {
+		if string(list[i].name) == name {
+			return list[i].value
 		}
 	}
-
-	out.WriteString(`{"team":"` + string(team) + `"`)
-	writeField("at", &rec.At)
-	writeField("key", &rec.Key)
-	writeField("score", &rec.Score)
-
-	separator := `,"events":[`
-	for _, e := range rec.Events {
-		out.WriteString(separator + `{"type":"` + e.Type() + `"`)
-		_ = x.Visit(e, writeField) // an export must not fail for a value that an import would reject
-		out.WriteByte('}')
-		separator = ","
-	}
-	out.WriteString("]}\n")
-	return out.Bytes(), err
+	return nil
 }
 
-func parseLine(text []byte) (*line, error) {
-	var l line
-	if err := decodeStrict(text, &l); err != nil {
+// take is get, and removes the members with that name.
+func (list *members) take(name string) jsontext.Value {
+	value := list.get(name)
+	if value != nil {
+		*list = slices.DeleteFunc(*list, func(m member) bool { return string(m.name) == name })
+	}
+	return value
+}
+
+// lineParser parses lines in one pass, and reuses its memory. The zero value is ready for use.
+type lineParser struct {
+	text    []byte
+	source  bytes.Buffer
+	dec     jsontext.Decoder
+	line    line
+	members members // of all events of the line
+}
+
+// parse returns a line that refers to text, and is valid until the next call.
+func (p *lineParser) parse(text []byte) (*line, error) {
+	p.text = text
+	p.source = *bytes.NewBuffer(text) // the decoder reads a Buffer without copying it
+	p.dec.Reset(&p.source, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	p.line = line{Events: p.line.Events[:0]}
+	p.members = p.members[:0]
+
+	if err := p.readObject(p.readField); err != nil {
 		return nil, err
 	}
-	if !fsm.ValidID(string(l.Team)) {
+	if len(bytes.TrimSpace(text[p.dec.InputOffset():])) > 0 {
+		return nil, errors.New("text follows the JSON value")
+	}
+	if !fsm.ValidID(string(p.line.Team)) {
 		return nil, errors.New("team is not a valid id")
 	}
-	return &l, nil
+	return &p.line, nil
+}
+
+// readObject calls readMember with the name of each member. That call must read the member's value.
+func (p *lineParser) readObject(readMember func(name []byte) error) error {
+	if t, err := p.dec.ReadToken(); err != nil {
+		return err
+	} else if t.Kind() != '{' {
+		return errors.New("a line and each of its events must be a JSON object")
+	}
+
+	for p.dec.PeekKind() != '}' {
+		name, err := p.readValue()
+		if err == nil {
+			err = readMember(unquote(name))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	_, err := p.dec.ReadToken()
+	return err
+}
+
+// readValue returns a part of the line's text. The decoder's own result would be valid only until its next call.
+func (p *lineParser) readValue() (jsontext.Value, error) {
+	value, err := p.dec.ReadValue()
+	end := int(p.dec.InputOffset())
+	return p.text[end-len(value) : end], err
+}
+
+// readField reads a field of the line. Its name may be in any case.
+func (p *lineParser) readField(name []byte) error {
+	var to any
+	switch strings.ToLower(string(name)) {
+	case "events":
+		return p.readEvents()
+	case "team":
+		to = &p.line.Team
+	case "at":
+		to = &p.line.At
+	case "key":
+		to = &p.line.Key
+	case "score":
+		to = &p.line.Score
+	default:
+		return fmt.Errorf("the line has the unknown field %.64q", name)
+	}
+
+	text, err := p.readValue()
+	if err != nil {
+		return err
+	}
+	if err := parseValue(text, reflect.ValueOf(to).Elem()); err != nil {
+		return fmt.Errorf("field %s: %w", name, err)
+	}
+	return nil
+}
+
+var errEventCount = fmt.Errorf("events must have 1 to %d elements", game.MaxRecordEvents)
+
+func (p *lineParser) readEvents() error {
+	if t, err := p.dec.ReadToken(); err != nil {
+		return err
+	} else if t.Kind() != '[' {
+		return errEventCount
+	}
+
+	p.line.Events = p.line.Events[:0]
+	for p.dec.PeekKind() != ']' {
+		first := len(p.members)
+		if err := p.readObject(func(name []byte) error {
+			value, err := p.readValue()
+			p.members = append(p.members, member{name, value})
+			return err
+		}); err != nil {
+			return err
+		}
+		p.line.Events = append(p.line.Events, p.members[first:])
+	}
+	_, err := p.dec.ReadToken()
+	return err
+}
+
+// unquote returns the content of a valid JSON string. Bytes that are not UTF-8 become U+FFFD.
+func unquote(text jsontext.Value) []byte {
+	content := text[1 : len(text)-1]
+	if bytes.IndexByte(content, '\\') >= 0 || !utf8.Valid(content) {
+		content, _ = jsontext.AppendUnquote(nil, text) // the error only reports such bytes
+	}
+	return content
 }
 
 func decodeStrict(text []byte, v any) error {
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.DisallowUnknownFields()
-	if err := dec.Decode(v); err != nil {
-		return err
-	}
-	if len(bytes.TrimSpace(text[dec.InputOffset():])) > 0 {
-		return errors.New("text follows the JSON value")
-	}
-	return nil
+	return dec.Decode(v)
 }
 
 // record converts l to a record of x, and adds the clues that it names to x.
 func (l *line) record(x *game.Excerpt) (game.ExcerptRecord, error) {
 	rec := game.ExcerptRecord{Key: l.Key, At: l.At, Score: l.Score}
 	if len(l.Events) == 0 || len(l.Events) > game.MaxRecordEvents {
-		return rec, fmt.Errorf("events must have 1 to %d elements", game.MaxRecordEvents)
+		return rec, errEventCount
 	}
 	for _, fields := range l.Events {
 		e, err := parseEvent(x, fields)
@@ -99,33 +202,32 @@ func (l *line) record(x *game.Excerpt) (game.ExcerptRecord, error) {
 	return rec, nil
 }
 
-// parseEvent builds an event, and deletes each field that it uses from the map. An unknown field is an error, so
-// that an import drops nothing unnoticed.
-func parseEvent(x *game.Excerpt, fields map[string]json.RawMessage) (_ game.Event, malformed error) {
+// parseEvent builds an event, and takes each field that it uses from fields. An unknown field is an error, so that an
+// import drops nothing unnoticed.
+func parseEvent(x *game.Excerpt, fields members) (_ game.Event, malformed error) {
 	var typ string
-	_ = json.Unmarshal(fields["type"], &typ) // anything but a string is an unknown type
-	delete(fields, "type")
+	if text := fields.take("type"); text.Kind() == '"' { // anything else is an unknown type
+		typ = string(unquote(text))
+	}
 	e, ok := game.NewEvent(typ)
 	if !ok {
 		return e, fmt.Errorf("unknown type of event %.64q", typ)
 	}
 
-	dropRankOfPrize(typ, fields)
+	dropRankOfPrize(typ, &fields)
 
 	outOfRange := x.Visit(e, func(name string, value any) {
 		v := reflect.ValueOf(value).Elem()
 		v.SetZero()
-		if text, ok := fields[name]; ok {
+		if text := fields.take(name); text != nil {
 			if err := parseValue(text, v); err != nil && malformed == nil {
 				malformed = fmt.Errorf("field %s of the event %s: %w", name, typ, err)
 			}
-			delete(fields, name)
 		}
 	})
 
 	if len(fields) > 0 {
-		return e, fmt.Errorf("the event %s has the unknown field %.64q",
-			typ, slices.Min(slices.Collect(maps.Keys(fields))))
+		return e, fmt.Errorf("the event %s has the unknown field %.64q", typ, fields[0].name)
 	}
 	if malformed != nil {
 		return e, malformed
@@ -140,27 +242,7 @@ type position struct {
 	AccuracyM float64 `json:"accuracy_m"`
 }
 
-// jsonValue returns what is encoded in place of v; parseValue is its inverse.
-func jsonValue(v reflect.Value) any {
-	switch value := reflect.Indirect(v).Interface().(type) {
-	case time.Duration:
-		return value.String()
-	case field.Digest: // not a number, because many programs read those as floating point
-		return fmt.Sprintf("%016x", uint64(value))
-	case view.Position:
-		return position{
-			Lat:       float64(value.Lat) / view.Degree,
-			Lon:       float64(value.Lon) / view.Degree,
-			AccuracyM: float64(value.Accuracy) / 1000,
-		}
-	case field.Meta:
-		return json.RawMessage(cmp.Or(value, "{}"))
-	default:
-		return value
-	}
-}
-
-func parseValue(text json.RawMessage, v reflect.Value) error {
+func parseValue(text jsontext.Value, v reflect.Value) error {
 	if v.Kind() == reflect.Pointer {
 		v.Set(reflect.New(v.Type().Elem()))
 		v = v.Elem()
@@ -184,17 +266,43 @@ func parseValue(text json.RawMessage, v reflect.Value) error {
 		}
 		*to = field.Meta(bytes.ToValidUTF8(compact.Bytes(), []byte("\ufffd")))
 		return nil
-	default:
-		if v.Kind() == reflect.Slice {
-			return decodeStrict(text, to)
+	case encoding.TextUnmarshaler:
+		if text.Kind() == '"' {
+			return to.UnmarshalText(unquote(text))
 		}
-		return json.Unmarshal(text, to)
+		return decodeStrict(text, to)
+	default:
+		return parsePlain(text, v)
 	}
 }
 
-func parseString[T any](text json.RawMessage, to *T, parse func(string) (T, error)) (err error) {
+// parsePlain parses a value that has no text form of its own. A decoder costs many times as much as a scalar does, so
+// it gets only lists, null, and the values that it must reject.
+func parsePlain(text jsontext.Value, v reflect.Value) error {
+	switch {
+	case v.Kind() == reflect.String && text.Kind() == '"':
+		v.SetString(string(unquote(text)))
+		return nil
+	case v.Kind() == reflect.Bool && text.Kind() == 't':
+		v.SetBool(true)
+		return nil
+	case v.CanInt():
+		if n, err := strconv.ParseInt(string(text), 10, v.Type().Bits()); err == nil {
+			v.SetInt(n)
+			return nil
+		}
+	case v.CanUint():
+		if n, err := strconv.ParseUint(string(text), 10, v.Type().Bits()); err == nil {
+			v.SetUint(n)
+			return nil
+		}
+	}
+	return decodeStrict(text, v.Addr().Interface())
+}
+
+func parseString[T any](text jsontext.Value, to *T, parse func(string) (T, error)) (err error) {
 	var s string
-	if err = json.Unmarshal(text, &s); err == nil {
+	if err = parsePlain(text, reflect.ValueOf(&s).Elem()); err == nil {
 		*to, err = parse(s)
 	}
 	return err
@@ -214,7 +322,7 @@ func checkMediaID(s string) (string, error) {
 	return s, nil
 }
 
-func parsePosition(text json.RawMessage, to *view.Position) error {
+func parsePosition(text jsontext.Value, to *view.Position) error {
 	var p position
 	if err := decodeStrict(text, &p); err != nil {
 		return err

@@ -21,6 +21,7 @@ import (
 	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
 )
 
 // reader parses an archive. It runs in a worker; see Service.Open.
@@ -253,9 +254,9 @@ func (a *reader) addFile(name string) (err error) {
 	return nil
 }
 
-// batchBytes is the size of the records after which a Batch ends. With one more record and the
-// clues that they name, it fits in a log entry.
-const batchBytes = 64 << 10
+// batchBytes bounds the records of a Batch, with the clues that they name, and leaves room for the rest of a log entry.
+// It is large because a partition folds a team's whole journal for each batch.
+const batchBytes = partition.MaxEntry * 3 / 4
 
 // Batch is a part of a team's events.
 type Batch struct {
@@ -263,7 +264,28 @@ type Batch struct {
 	game.Excerpt
 	Last bool // the team has no further events
 
-	size int
+	// The length of a line bounds the size of its record and its clues. Most teams never get near the limit by that
+	// bound, so records are measured only when it matters.
+	measured, measuredBytes int // the first records, and their size
+	boundOfRest             int // of the other records and all clues
+}
+
+// hasRoom reports whether the record of a line of that length fits.
+func (b *Batch) hasRoom(length int) bool {
+	fits := func() bool { return b.measuredBytes+b.boundOfRest+length <= batchBytes }
+	if fits() {
+		return true
+	}
+
+	for ; b.measured < len(b.Records); b.measured++ {
+		b.measuredBytes += b.Records[b.measured].Size()
+	}
+	b.boundOfRest = 0
+	for _, clue := range b.Clues {
+		const overhead = 4
+		b.boundOfRest += len(clue.ID) + overhead
+	}
+	return fits()
 }
 
 // readEvents passes the teams' events to handle, in the order of the file, until it returns an error.
@@ -306,6 +328,7 @@ func (a *reader) readEvents(handle func(*Batch) error) error {
 type eventReader struct {
 	handle func(*Batch) error
 	seen   map[fsm.TeamID]bool
+	parser lineParser
 	line   int
 	batch  *Batch
 	starts startCheck
@@ -314,7 +337,7 @@ type eventReader struct {
 // add parses a line, and appends its record to the batch of its team.
 func (r *eventReader) add(text []byte) (err error) {
 	fail := func(cause any) error { return invalid("%s, line %d: %v", eventsName, r.line, cause) }
-	l, err := parseLine(text)
+	l, err := r.parser.parse(text)
 	if err != nil {
 		return fail(err)
 	}
@@ -322,8 +345,7 @@ func (r *eventReader) add(text []byte) (err error) {
 
 	sameTeam := r.batch != nil && r.batch.Team == l.Team
 	switch b := r.batch; {
-	case sameTeam && b.size < batchBytes:
-	// The batch has room.
+	case sameTeam && b.hasRoom(len(text)):
 	case sameTeam:
 		next := &Batch{Team: l.Team, Excerpt: game.Excerpt{Offset: b.Offset + uint32(len(b.Records))}}
 		err = r.flush(false)
@@ -342,18 +364,12 @@ func (r *eventReader) add(text []byte) (err error) {
 	}
 
 	b := r.batch
-	knownClues := len(b.Clues)
 	rec, err := l.record(&b.Excerpt)
 	if err != nil {
 		return fail(err)
 	}
 	b.Records = append(b.Records, rec)
-	b.size += rec.Size()
-
-	// The record may have added clues to the batch.
-	for _, clue := range b.Clues[knownClues:] {
-		b.size += len(clue.ID)
-	}
+	b.boundOfRest += len(text)
 	return nil
 }
 

@@ -21,8 +21,7 @@ import (
 type Writer struct {
 	zip      *zip.Writer
 	manifest manifest
-	events   io.Writer
-	line     []byte
+	events   *lineWriter
 }
 
 // huntFile is the hunt in an archive.
@@ -100,7 +99,8 @@ func newWriter(out io.Writer, origin Origin, hunt *huntFile, schedule *Schedule)
 	}
 	w.manifest.Results = r
 
-	w.events, err = w.create(eventsName, zip.Deflate)
+	file, err = w.create(eventsName, zip.Deflate)
+	w.events = newLineWriter(file)
 	return w, err
 }
 
@@ -109,7 +109,7 @@ func (w *Writer) create(name string, method uint16) (io.Writer, error) {
 }
 
 // Events appends a part of a team's journal. A team's parts must be consecutive and in order.
-func (w *Writer) Events(team fsm.TeamID, x *game.Excerpt) (err error) {
+func (w *Writer) Events(team fsm.TeamID, x *game.Excerpt) error {
 	for _, clue := range x.Clues {
 		if clue.Removed {
 			w.manifest.Results.RemovedClues[clue.ID] = 0
@@ -117,11 +117,8 @@ func (w *Writer) Events(team fsm.TeamID, x *game.Excerpt) (err error) {
 	}
 
 	for i := range x.Records {
-		if w.line, err = appendLine(w.line[:0], team, x, &x.Records[i]); err != nil {
-			return fmt.Errorf("encode event %d of team %s: %w", int(x.Offset)+i+1, team, err)
-		}
-		if _, err := w.events.Write(w.line); err != nil {
-			return err
+		if err := w.events.write(team, x, &x.Records[i]); err != nil {
+			return fmt.Errorf("write event %d of team %s: %w", int(x.Offset)+i+1, team, err)
 		}
 	}
 	return nil
