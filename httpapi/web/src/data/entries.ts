@@ -25,7 +25,9 @@ export interface StoredEntry extends Entry {
   needs?: { clue?: string; task?: boolean; solves?: number };
   /** If it is a resent code without a clue: the clue that it had counted for, or "-" for none. */
   countedFor?: string;
-  /** It is accepted or late, and not shown. It is kept only in case of a restore. */
+  /** The server has rejected the withdrawal of its photo. */
+  notWithdrawn?: boolean;
+  /** It is not shown as a guess. It is kept only in case of a restore, or because it is notWithdrawn. */
   hidden?: boolean;
 }
 

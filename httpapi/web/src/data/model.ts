@@ -125,6 +125,8 @@ export interface Origin {
 }
 
 export interface OutboxState {
+  /** The photos whose withdrawal the server has rejected, until the player discards them. `entries` lacks them. */
+  notWithdrawn?: Entry[];
   /** The current team's guesses from this browser, oldest first: all that are queued or rejected, and recent accepted ones. */
   entries: Entry[];
   /** False if the browser provides no storage, so that a reload would lose queued guesses. */

@@ -237,7 +237,7 @@ export class Outbox {
     const lastAccepted = all.findLastIndex((e) => e.status === 'accepted');
     const entries = all
       .filter((e, i) => e.status === 'rejected' && !e.afterFinish && (i > lastAccepted || e.guess.hint))
-      .filter((e) => (e.retries ?? 0) < MAX_RETRIES && selected(e));
+      .filter((e) => !e.notWithdrawn && (e.retries ?? 0) < MAX_RETRIES && selected(e));
     for (const { key, retries = 0 } of entries) {
       await this.table.update(key, { status: 'queued', problem: undefined, hidden: false, retries: retries + 1 });
     }
@@ -276,6 +276,7 @@ export class Outbox {
     const first = firstQueued(entries);
     this.state.set({
       entries: entries.filter((e) => !e.hidden),
+      notWithdrawn: entries.filter((e) => e.notWithdrawn),
       durable: this.table.durable,
       awaitsClue: !!first && awaitsClue(first, this.options.server()),
     });
@@ -507,6 +508,11 @@ export class Outbox {
   /** Records a failed attempt. It returns the milliseconds until the next one, unless the entry's state decides that. */
   private async handleFailure(entry: StoredEntry, error: ApiError, server: ServerState): Promise<number | undefined> {
     const { problem } = error;
+    if (entry.recalled && (await this.isDefinitive(entry, error))) {
+      await this.rejectWithdrawal(entry, problem);
+      return undefined;
+    }
+
     if (mustWait(error)) {
       const notBefore = serverClock.now() + (problem.retry_after_ms ?? 1000);
       await this.table.update(entry.key, { problem, notBefore });
@@ -537,10 +543,13 @@ export class Outbox {
     return backoff(this.failures++, problem.retry_after_ms);
   }
 
-  private async reject({ key, recalled }: StoredEntry, problem: Problem, server: ServerState): Promise<void> {
-    // The hunt no longer allows withdrawals. If the photo was recorded, the timeline shows it.
-    if (recalled) return this.table.remove(key);
+  /** The server may still have the photo. The entry is never sent again, and remains only to tell the player. */
+  private async rejectWithdrawal({ key }: StoredEntry, problem: Problem): Promise<void> {
+    const unsent = { status: 'rejected', recalled: false, hidden: true, hasPhoto: false } as const;
+    await this.table.modify(key, () => ({ ...unsent, problem, notWithdrawn: true }));
+  }
 
+  private async reject({ key }: StoredEntry, problem: Problem, server: ServerState): Promise<void> {
     await this.table.update(key, { status: 'rejected', problem, notBefore: undefined });
     if (!problem.late) return;
 

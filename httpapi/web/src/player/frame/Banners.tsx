@@ -9,7 +9,7 @@ import { NextRun } from '../join/runs';
 import { placeRules } from '../standing';
 import { usePlay } from '../usePlay';
 import { Offline } from './Offline';
-import { Blocked, Restored } from './OutboxBanners';
+import { Blocked, NotTakenBack, Restored } from './OutboxBanners';
 
 /** From this long before the deadline, in milliseconds, there is a warning about unsent guesses. */
 const WARNING_MS = 15 * 60_000;
@@ -27,6 +27,7 @@ export function Banners() {
       {path === '' && <NewTeamCode />}
       <Restored />
       <Blocked />
+      <NotTakenBack />
       {team.status === 'disqualified' && (
         <Callout tone="bad" title={t.banner.disqualified}>
           {t.banner.disqualifiedHelp}

@@ -1,10 +1,10 @@
-import { Hourglass, RotateCcw } from 'lucide-preact';
+import { Hourglass, RotateCcw, Undo2 } from 'lucide-preact';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { useGame, useOutbox } from '../data';
 import { describeEntry, useBlocker } from '../guess/entries';
-import { usePlay } from '../usePlay';
+import { useClueTitle, usePlay } from '../usePlay';
 
 /** Guesses are sent in order, so one that has to wait holds back the rest. The player may remove it instead. */
 export function Blocked() {
@@ -28,6 +28,21 @@ export function Blocked() {
       </div>
     </Callout>
   );
+}
+
+/** Says that the server has rejected a withdrawal that waited in the queue. Its dialog has long been closed by then. */
+export function NotTakenBack() {
+  const game = useGame();
+  const titleOf = useClueTitle();
+  const words = t.photo.takeBack;
+  return useOutbox().notWithdrawn?.map(({ key, guess }) => (
+    <Callout key={key} tone="bad" icon={Undo2} title={words.failed}>
+      <div className="stack tight">
+        <p>{words.failedHelp({ clue: titleOf(guess.clue) })}</p>
+        <Button onClick={() => game.discard(key)}>{t.outbox.dismiss}</Button>
+      </div>
+    </Callout>
+  ));
 }
 
 /** Says that the server has lost some of this phone's actions in a restore, and that they are sent again. */

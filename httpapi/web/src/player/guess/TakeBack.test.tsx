@@ -147,8 +147,13 @@ test('a withdrawal whose response is lost is repeated until it succeeds, always 
   expect(screenText()).not.toContain('Being taken back');
 });
 
-test('a rejected withdrawal of a queued photo does not hold back the queue', async () => {
-  server.on(WITHDRAW, problem(409, 'conflict'));
+const NOT_TAKEN_BACK = /Not taken back What you sent for “The cake” may still be there/;
+
+test.each([
+  [409, 'conflict'],
+  [422, 'invalid'],
+] as const)('if a queued withdrawal gets %i, the guest is told, and the queue goes on', async (status, code) => {
+  server.on(WITHDRAW, problem(status, code));
   await openMission();
   backend.holdMessages();
   await sendPhoto();
@@ -157,6 +162,31 @@ test('a rejected withdrawal of a queued photo does not hold back the queue', asy
   await advance(60_000);
 
   expect(screenText()).not.toMatch(/Being taken back|to send/);
+  expect(screenText()).toMatch(NOT_TAKEN_BACK);
+  await expectAccessible();
+  await press('Got it');
+  expect(screenText()).not.toMatch(NOT_TAKEN_BACK);
+});
+
+test('a withdrawal that waited for a signal is rejected on another screen, and can be repeated', async () => {
+  await openMission();
+  const deliver = backend.holdMessages();
+  await sendPhoto();
+  server.on(WITHDRAW, networkError);
+  await takeBack();
+  backend.willJudge('correct');
+  deliver();
+  await openTab('Messages');
+
+  server.on(WITHDRAW, problem(409, 'conflict'));
+  await advance(60_000);
+  expect(screenText()).toMatch(NOT_TAKEN_BACK);
+
+  serveWithdrawals();
+  history.back();
+  await advance(100);
+  await takeBack();
+  expect(screenText()).not.toMatch(NOT_TAKEN_BACK);
 });
 
 test('each queued photo has its picture, and a photo that did not count says so', async () => {
