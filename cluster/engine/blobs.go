@@ -25,6 +25,12 @@ type Blobs interface {
 	// delay. It keeps a file that has another reference. After an error, the remaining copies are
 	// deleted like any others that have no reference.
 	Purge(ctx context.Context, hunt fsm.HuntRef, removed []partition.Blob) error
+	// Holds reports whether this node may keep what it has computed from a file, such as a thumbnail. A replica of the
+	// file's partition may while it has the reference, and any other node while it has a copy of the content. It uses
+	// only the Hash and the Team of b, and neither loads the hunt nor asks another node.
+	Holds(hunt fsm.HuntRef, b partition.Blob) bool
+	// Touch postpones the expiry of the copy that this node has fetched for Open, if it has such a copy.
+	Touch(b partition.Blob)
 	// RetainsDeleted asks whether the object store keeps old versions of files that were purged. If the store does not
 	// respond, it returns the error, and what this node knows.
 	RetainsDeleted(ctx context.Context) (bool, error)

@@ -115,7 +115,7 @@ type ItemMediaPath struct {
 	Item  string     `path:"item"`
 	Media string     `path:"media"`
 	// Whether staff get a team's photo as a JPEG of at most 384 pixels a side. The response is the file itself if it is
-	// no such photo, is very large, or the node is busy.
+	// no such photo, is that small already, or has too many pixels to be decoded.
 	Thumbnail bool `query:"thumbnail"`
 }
 

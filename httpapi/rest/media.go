@@ -86,6 +86,6 @@ type DownloadMediaParams struct {
 	// The default is the first unsolved one.
 	Clue fsm.ClueID `query:"clue"`
 	// Whether staff get a team's photo as a JPEG of at most 384 pixels a side. The response is the file itself if it is
-	// no such photo, is very large, or the node is busy or has drawn many for the caller.
+	// no such photo, is that small already, or has too many pixels to be decoded.
 	Thumbnail bool `query:"thumbnail"`
 }

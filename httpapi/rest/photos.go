@@ -115,7 +115,7 @@ type SharedPhotoParams struct {
 	Hunt  fsm.HuntID `path:"hunt"`
 	Media string     `path:"media"`
 	// Whether to get the photo as a JPEG of at most 384 pixels a side. The response is the file itself if it is a
-	// video or very large, or if the node is busy.
+	// video, is that small already, or has too many pixels to be decoded.
 	Thumbnail bool `query:"thumbnail"`
 }
 

@@ -61,6 +61,13 @@ func (s blobs) Purge(ctx context.Context, _ fsm.HuntRef, _ []partition.Blob) err
 	return s.e.Begin(ctx, "PurgeBlobs")
 }
 
+func (s blobs) Holds(hunt fsm.HuntRef, b partition.Blob) (found bool) {
+	replica{s.e}.View(func(m *partition.Machine) { _, found = m.Blob(hunt, b.Team, b.Hash) })
+	return found
+}
+
+func (blobs) Touch(partition.Blob) {}
+
 // HuntBackup returns a hunt as a backup would contain it. The result is valid until the next command.
 func (e *Engine) HuntBackup(id fsm.HuntID) *engine.HuntBackup {
 	b := &engine.HuntBackup{Controller: e.Metadata().State(), Cipher: e.Keyring().Cipher()}

@@ -3,6 +3,7 @@ package media
 import (
 	"context"
 	"io"
+	"sync"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt/access"
@@ -63,36 +64,41 @@ func (s *Service) Icon(ctx context.Context, session *access.Session, f *File, si
 	if icon, ok := s.icons.Get(key); ok || f.Size > picture.MaxIconSource {
 		return icon, nil
 	}
+	return draw(ctx, s, session, f, s.icons, key, func(logo []byte) ([]byte, bool) {
+		return picture.Icon(logo, size), true
+	})
+}
 
+// draw converts a picture, and caches the result if convert says so. Decoded pixels take much memory, so it needs a
+// lease for compiling.
+func draw[K comparable](
+	ctx context.Context, s *Service, session *access.Session, f *File,
+	results cache.LRU[K, []byte], key K, convert func([]byte) (result []byte, keep bool),
+) (result []byte, _ error) {
 	// The file may have to come from another node, which must not take place under a lease.
 	file, err := s.Open(ctx, session, f)
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close()
+	closeFile := sync.OnceValue(file.Close)
+	defer closeFile()
 
-	return draw(ctx, s.huntCache, session, s.icons, key, file, func(logo []byte) []byte {
-		return picture.Icon(logo, size)
-	})
-}
-
-// draw converts a picture, and caches the result. Decoded pixels take much memory, so it needs a lease for compiling.
-func draw[K comparable](
-	ctx context.Context, hunts *compiled.Cache, session *access.Session,
-	results cache.LRU[K, []byte], key K, file io.Reader, convert func([]byte) []byte,
-) (result []byte, _ error) {
-	err := hunts.WithLease(ctx, hunts.Holder(session.Ref().ID).Tenant, func(ctx context.Context) error {
+	err = s.huntCache.WithLease(ctx, s.huntCache.Holder(session.Ref().ID).Tenant, func(context.Context) error {
 		var cached bool
 		if result, cached = results.Get(key); cached { // another request has drawn it during the wait
 			return nil
 		}
 
-		source, err := io.ReadAll(file)
-		if err != nil {
+		source := make([]byte, f.Size)
+		if _, err := io.ReadFull(file, source); err != nil {
 			return err
 		}
-		result = convert(source)
-		results.Put(key, result, func([]byte) bool { return true })
+		_ = closeFile() // an erasure cannot delete an open file
+
+		var keep bool
+		if result, keep = convert(source); keep {
+			results.Put(key, result, func([]byte) bool { return true })
+		}
 		return nil
 	})
 	return result, err

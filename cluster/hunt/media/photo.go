@@ -77,6 +77,8 @@ func (s *Service) uploadPhoto(
 	})
 
 	switch {
+	case err == nil && session.Who().IsTeam(): // an import of thousands of photos must not wait for their thumbnails
+		s.drawAtUpload(ctx, session, b)
 	case closedErr != nil && fsm.KindOf(err) == fsm.TooLarge:
 		err = closedErr // the file is new, so the empty quota has rejected it
 	case errors.Is(err, mediafile.ErrMalformed) && mediafile.IsVideo(mediaType):
@@ -309,9 +311,9 @@ func (s *Service) checkPhotoClues(ctx context.Context, session *access.Session, 
 	return err
 }
 
-// Maintain removes the expired uploads of the partitions that this node leads, and old thumbnails.
+// Maintain removes the expired uploads of the partitions that this node leads, and the thumbnails of erased photos.
 func (s *Service) Maintain(ctx context.Context) {
-	s.expireThumbnails()
+	s.dropErasedThumbnails()
 	for _, r := range s.engine.Replicas() {
 		if r.Leads() {
 			s.expireUploads(ctx, r)
