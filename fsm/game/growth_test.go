@@ -54,9 +54,11 @@ func playedInTurns(t testing.TB, order []int, guesses int) (*machine, fsm.Time) 
 
 func TestRemovingTeamsTakesLinearWork(t *testing.T) {
 	removals := map[string]func(partition.Envelope) operation{
-		"reset":      func(e partition.Envelope) operation { return &ResetTeam{Envelope: e} },
-		"delete":     func(e partition.Envelope) operation { return &DeleteTeam{Envelope: e} },
-		"disqualify": func(e partition.Envelope) operation { return &PatchTeam{Envelope: e, Status: new(view.Disqualified)} },
+		"reset":  func(e partition.Envelope) operation { return &ResetTeam{Envelope: e} },
+		"delete": func(e partition.Envelope) operation { return &DeleteTeam{Envelope: e} },
+		"disqualify": func(e partition.Envelope) operation {
+			return &PatchTeam{Envelope: e, Status: new(view.Disqualified)}
+		},
 	}
 	for orderName, order := range playOrders {
 		for name, remove := range removals {
@@ -243,7 +245,8 @@ func TestGuessDoesNotOrderItsRoute(t *testing.T) {
 func manyClues(n int) *rules.Hunt {
 	r := tenClues()
 	for i := len(r.Clues); i < n; i++ {
-		r.Clues = append(r.Clues, rules.Clue{ID: fsm.ClueID(fmt.Sprint("clue-", i)), ClueSettings: r.Clues[0].ClueSettings})
+		id := fsm.ClueID(fmt.Sprint("clue-", i))
+		r.Clues = append(r.Clues, rules.Clue{ID: id, ClueSettings: r.Clues[0].ClueSettings})
 	}
 	return r
 }
@@ -287,7 +290,7 @@ func TestUntouchedCluesAreEvaluatedTogether(t *testing.T) {
 		q := CompareResults{Version: 2, Rules: r.Encode(), Losses: true}
 		steps := countSteps(func() { compared = must(m.of("h", 1).CompareResults(q)) })
 		if steps > maxSteps || len(compared.Teams) != teams || compared.Losses.Clues != want {
-			t.Errorf("the preview of %d teams takes %d steps, and finds %+v", len(compared.Teams), steps, compared.Losses)
+			t.Errorf("a preview of %d teams takes %d steps: %+v", len(compared.Teams), steps, compared.Losses)
 		}
 	}
 }

@@ -15,9 +15,9 @@ func TestPure(t *testing.T) {
 	allowed := map[string]bool{
 		"bufio": true, "bytes": true, "compress/flate": true, "crypto/sha256": true, "encoding/binary": true,
 		"errors": true, "fmt": true, "io": true, "math": true, "reflect": true, "slices": true, "sort": true,
-		"strconv": true, "strings": true, "time": true, "cmp": true, "iter": true, "encoding/hex": true, "container/heap": true,
+		"strings": true, "time": true, "cmp": true, "iter": true, "encoding/hex": true, "container/heap": true,
 		"cairn/fsm": true, "cairn/fsm/wire": true, "cairn/fsm/partition": true, "cairn/fsm/audit": true,
-		"cairn/fsm/feature": true, "cairn/fsm/ordered": true,
+		"cairn/fsm/feature": true, "cairn/fsm/ordered": true, "strconv": true,
 		"github.com/tidwall/btree": true, "github.com/cespare/xxhash/v2": true,
 	}
 	onlyOf := map[string]map[string]bool{

@@ -105,7 +105,8 @@ func losesClue(before, after *teamSide, kept []keptClue) bool {
 		if !before.isOpen(c.before) || (playsOn && after.isOpen(c.after)) {
 			continue
 		}
-		if !after.hasClosed(c.after) && !after.progress(c.after).Solved { // an earlier start can make a void solve count
+		// An earlier start can make a void solve count.
+		if !after.hasClosed(c.after) && !after.progress(c.after).Solved {
 			return true
 		}
 	}

@@ -43,9 +43,9 @@ func (s source) Feed(
 	return page, oldest, nil
 }
 
-// feedShare returns how many rows to ask of each partition at first. Teams are spread by their hashes, so little more than
-// a partition's share of the page is mostly enough. Asking each partition for a whole page would multiply the work by
-// the number of partitions.
+// feedShare returns how many rows to ask of each partition at first. Teams are spread by their hashes, so little more
+// than a partition's share of the page is mostly enough. Asking each partition for a whole page would multiply the work
+// by the number of partitions.
 func (s source) feedShare(f *FeedFilter, limit int) int {
 	state := s.Engine.Metadata().State()
 	if f.Team != "" || state.Layout(s.Hunt).Small {

@@ -61,7 +61,8 @@ func (c *Call[Params, In, Out]) Stream(
 ) *cobra.Command {
 	return c.Cmd.run(func(ctx context.Context) error {
 		out := new(Out)
-		return c.Cmd.stream(ctx, c.Params, out, func() *term.Table { return table(out) }, func(p *term.Page, more bool) {
+		rows := func() *term.Table { return table(out) }
+		return c.Cmd.stream(ctx, c.Params, out, rows, func(p *term.Page, more bool) {
 			if footer != nil {
 				footer(p, out, more)
 			}

@@ -36,7 +36,8 @@ func List[Params, Out any](
 // Unless part is nil, a long list is not collected. part is then called for each rest.MaxPage rows that further rows
 // follow, while out has these rows. Only the remaining rows are left in out.
 func readList(
-	ctx context.Context, c *client.Client, op *rest.Operation, params any, limit int, out any, part func(rows int) error,
+	ctx context.Context, c *client.Client, op *rest.Operation, params any, limit int, out any,
+	part func(rows int) error,
 ) error {
 	query := reflect.New(reflect.TypeOf(params)).Elem() // a copy whose fields can be set
 	query.Set(reflect.ValueOf(params))

@@ -43,8 +43,9 @@ func TestStream(t *testing.T) {
 		}
 		stream := func(output string) string {
 			stdout.Reset()
+			noEnv := func(string) string { return "" }
 			b := Builder{
-				app:    &App{Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" }, output: output},
+				app:    &App{Stdout: &stdout, Stderr: &stderr, Getenv: noEnv, output: output},
 				op:     rest.ListAuditRecords.Operation,
 				Client: &client.Client{Addrs: []string{"http://node"}, HTTP: &http.Client{Transport: transport(serve)}},
 			}
