@@ -10,11 +10,11 @@ import (
 
 // suppliedAdminToken is the form of an admin token that an operator has generated. Tokens are stored
 // as unsalted hashes, so the random part must be too long to guess.
-var suppliedAdminToken = regexp.MustCompile(`^` + rolePrefix[RoleAdmin] + `[A-Za-z0-9_-]{32,128}$`)
+var suppliedAdminToken = `^` + rolePrefix[RoleAdmin] + `[A-Za-z0-9_-]{32,128}$`
 
 // CheckAdminToken returns Invalid unless text has the form of an admin token. The error does not quote it.
 func CheckAdminToken(text string) error {
-	if !suppliedAdminToken.MatchString(text) {
+	if !regexp.MustCompile(suppliedAdminToken).MatchString(text) {
 		return fsm.Errorf(fsm.Invalid, `an admin token is %s followed by 32 to 128 random letters, digits, - or _; generate one with: echo "%[1]s$(openssl rand -hex 32)"`, rolePrefix[RoleAdmin])
 	}
 	return nil

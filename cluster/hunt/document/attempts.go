@@ -2,12 +2,12 @@ package document
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/game/rules"
 )
 
@@ -137,7 +137,7 @@ func checkCooldown(v *validator, path string, c *Cooldown) {
 	}
 }
 
-var factorSyntax = regexp.MustCompile(`^([1-9][0-9]{0,2})(?:\.([0-9]{1,2}))?$`)
+var factorSyntax = lazyregexp.New(`^([1-9][0-9]{0,2})(?:\.([0-9]{1,2}))?$`)
 
 // readFactor reads a decimal number as a percentage, because rules use no floating point.
 func readFactor(in inputValue, percent *int) {

@@ -1,9 +1,8 @@
 package document
 
 import (
-	"regexp"
-
 	"cairn/cluster/hunt/document/internal/display"
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // Brand is the look of a hunt's player app, big screen, icon and printed sheets.
@@ -16,7 +15,7 @@ type Brand struct {
 	Color string `field:"color" as:"color"`
 }
 
-var hexColor = regexp.MustCompile(`^#([0-9a-fA-F]{3}){1,2}$`)
+var hexColor = lazyregexp.New(`^#([0-9a-fA-F]{3}){1,2}$`)
 
 func init() {
 	define(format[string]{name: "color", read: readColor, check: checkColor, schema: "pattern: " + hexColor.String()})

@@ -2,13 +2,14 @@ package document
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // KeepsOrder reports whether the options of a question should be shown as they are listed, and not be shuffled. That
@@ -83,7 +84,7 @@ func foldOption(option string) string {
 
 // aboutOtherOptions matches a folded option such as "none of these". The words for "all" and "both" count only alone
 // or with a word for the other options, so that "All Saints' Day" is an ordinary option.
-var aboutOtherOptions = regexp.MustCompile(strings.Join([]string{
+var aboutOtherOptions = lazyregexp.New(strings.Join([]string{
 	`^(all|none|both|neither|either|any)( (of )?(the )?(above|these|those|them|others?|previous|preceding|listed|` +
 		`answers?|options?|choices?|two|three|four)\b|( (is|are))?( (correct|right|true|wrong|false))?$)`,
 	`^(alles?|keine[rs]?|beides?|nichts|weder noch)( (der |die |von (den )?)?(oben|obige|genannte|davon|diese|` +
@@ -101,7 +102,7 @@ var aboutOtherOptions = regexp.MustCompile(strings.Join([]string{
 const optionLabel = `\(?[a-f1-6ابجد]\)?`
 
 // aboutLabels matches a folded option such as "both a and b" or "a, b und c sind richtig".
-var aboutLabels = regexp.MustCompile(
+var aboutLabels = lazyregexp.New(
 	`^((both|only|either|neither|answers?|options?|sowohl|weder|nur|antwort(en)?|ambas|solo|tanto|las|les|ni|` +
 		`respuestas|opciones|reponses|a la fois|الاجابتان|كل من) )*` +
 		`(` + optionLabel + `(, |、))*` + optionLabel +
@@ -156,7 +157,7 @@ func isLettered(options []string) bool {
 }
 
 // firstNumber captures a number's whole part, which may have groups of thousands, and its fraction.
-var firstNumber = regexp.MustCompile(`((?:^-)?\d+(?:[ ,.']\d{3}\b)*)(?:[.,](\d+))?`)
+var firstNumber = lazyregexp.New(`((?:^-)?\d+(?:[ ,.']\d{3}\b)*)(?:[.,](\d+))?`)
 
 var withoutThousandsSeparators = strings.NewReplacer(" ", "", ",", "", ".", "", "'", "")
 

@@ -1,9 +1,10 @@
 package document
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // embedded is an upload in a Markdown text.
@@ -15,7 +16,7 @@ type embedded struct {
 }
 
 // embeddedUpload matches an inline image or link whose destination is an upload, or an img element with one.
-var embeddedUpload = regexp.MustCompile(
+var embeddedUpload = lazyregexp.New(
 	`!?\[(?:\\.|[^\\\[\]])*\]\(<?media:[0-9a-f]{64}[^)\n]*\)|<(?i:img)\s[^<>]*media:[0-9a-f]{64}[^<>]*>`)
 
 // embeddedIn returns the uploads of a text, in order.

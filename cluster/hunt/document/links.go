@@ -6,7 +6,6 @@ import (
 	"iter"
 	"net/url"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,8 @@ import (
 	"github.com/yuin/goldmark/ast"
 	gtext "github.com/yuin/goldmark/text"
 	"github.com/yuin/goldmark/util"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // MediaRef is a document's reference to an upload.
@@ -109,7 +110,7 @@ func (d *Document) ReplaceShown(ctx context.Context, replace func(id string, use
 	return ctx.Err()
 }
 
-var htmlPicture = regexp.MustCompile(`(?i:src)\s*=\s*["']?(media:[0-9a-f]{64})`)
+var htmlPicture = lazyregexp.New(`(?i:src)\s*=\s*["']?(media:[0-9a-f]{64})`)
 
 // shownIn returns the destinations of a text's images and players, the latter without the fragment that marks them.
 func shownIn(markdown string) map[string]Use {
@@ -148,7 +149,7 @@ func ReplaceLinks(markdown string, replace func(file string, use Use) string) st
 
 // destination matches what may be the destination of an inline link or of a link reference
 // definition. The parser decides which of them are, but does not report their positions.
-var destination = regexp.MustCompile(`(\][(:]\s*)(<[^<>\n]*>|(?:\\.|[^\s()]|\([^\s()]*\))+)`)
+var destination = lazyregexp.New(`(\][(:]\s*)(<[^<>\n]*>|(?:\\.|[^\s()]|\([^\s()]*\))+)`)
 
 // Link is a link or image in Markdown.
 type Link struct {

@@ -2,11 +2,11 @@ package document
 
 import (
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // maxTileURL is the length limit of a map's tile URL, in bytes.
@@ -103,9 +103,9 @@ func validBounds(bounds []float64) bool {
 }
 
 // tileHost matches the hosts that can be named in a Content-Security-Policy.
-var tileHost = regexp.MustCompile(`^[A-Za-z0-9.-]+(:\d+)?$`)
+var tileHost = lazyregexp.New(`^[A-Za-z0-9.-]+(:\d+)?$`)
 
-var placeholderInHost = regexp.MustCompile(`^https?://[^/?#]*\{`)
+var placeholderInHost = lazyregexp.New(`^https?://[^/?#]*\{`)
 
 func validTileURL(s string) bool {
 	u, err := url.Parse(s)

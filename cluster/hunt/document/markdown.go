@@ -2,9 +2,9 @@ package document
 
 import (
 	"errors"
-	"regexp"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/message"
 )
 
@@ -26,7 +26,7 @@ var (
 		maxMarkerColumn)
 	errComplex = errors.New("has too much formatting; divide it with empty lines, or attach long code as a file")
 
-	blockMarkers = regexp.MustCompile(`^(?:[ \t]*(?:>|(?:[-+*]|\d{1,9}[.)])[ \t]))+`)
+	blockMarkers = lazyregexp.New(`^(?:[ \t]*(?:>|(?:[-+*]|\d{1,9}[.)])[ \t]))+`)
 )
 
 // CheckMarkdown returns an error if a text is too complex to parse. The error continues a sentence

@@ -3,12 +3,12 @@ package document
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document/internal/display"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // File is a download of a clue.
@@ -47,7 +47,7 @@ func (d *Document) KeepMetadata() {
 // WantsMetadata reports whether the author has asked to keep the metadata of downloads. An older hunt keeps it unasked.
 func (d *Document) WantsMetadata() bool { return slices.Contains(d.settings, keepsMetadata) }
 
-var mediaLink = regexp.MustCompile(`media:([0-9a-f]{64})`)
+var mediaLink = lazyregexp.New(`media:([0-9a-f]{64})`)
 
 // IsMediaID reports whether s is the id of an upload: its SHA-256 in lowercase hex.
 func IsMediaID(s string) bool { return input.IsMediaID(s) }

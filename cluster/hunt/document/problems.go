@@ -2,11 +2,11 @@ package document
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 
 	"cairn/cluster/hunt/document/internal/display"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 	"cairn/fsm/message"
 )
@@ -111,7 +111,7 @@ func (e *Error) Message() message.Message {
 // Unwrap returns the error as an *fsm.Error of kind Invalid.
 func (e *Error) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%v", e) }
 
-var listElement = regexp.MustCompile(`(\w+)\[(\d+)\]`)
+var listElement = lazyregexp.New(`(\w+)\[(\d+)\]`)
 
 // elementNames are the formats that name an element of a list by its number.
 var elementNames = map[string]string{

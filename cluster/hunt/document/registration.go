@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"crypto/subtle"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // Registration says who can create a team.
@@ -65,7 +65,7 @@ const (
 	GenerateCode = "generate"
 )
 
-var generatedRegistrationCode = regexp.MustCompile(`^[0-9A-HJKMNP-TV-Z]{4}(-[0-9A-HJKMNP-TV-Z]{4}){2}$`)
+var generatedRegistrationCode = lazyregexp.New(`^[0-9A-HJKMNP-TV-Z]{4}(-[0-9A-HJKMNP-TV-Z]{4}){2}$`)
 
 // HasGeneratedCode reports whether the registration code has the form of a generated one.
 func (d *Document) HasGeneratedCode() bool {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/internal/display"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
@@ -187,7 +187,7 @@ func writeInteger[T int | int64 | uint32](_ *writer, n *T) node {
 }
 
 // decimalFloat excludes YAML's hexadecimal numbers, .inf and .nan.
-var decimalFloat = regexp.MustCompile(`^[+-]?[\d.]+([eE][+-]?\d+)?$`)
+var decimalFloat = lazyregexp.New(`^[+-]?[\d.]+([eE][+-]?\d+)?$`)
 
 // float reads a number from low to high. It reports any other with its unit, and returns low.
 func (in inputValue) float(low, high float64, unit string) float64 {

@@ -1,10 +1,10 @@
 package document
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/cluster/worker"
 )
 
@@ -38,7 +38,7 @@ func (n *node) depth() int {
 }
 
 // repetition matches a count in a regular expression, such as {3}, {3,} or {1,3}. Its group is the largest number.
-var repetition = regexp.MustCompile(`\{(?:\d+,)?(\d{1,4}),?\}`)
+var repetition = lazyregexp.New(`\{(?:\d+,)?(\d{1,4}),?\}`)
 
 // expandedSize bounds the bytes of a tree's texts if each is a regular expression whose repetitions are written out, as
 // compiling it does. For example, x{900} has 6 bytes and counts as 5,400.

@@ -2,11 +2,11 @@ package document
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // maxShownAnswers is the length, in bytes, after which an ellipsis replaces the answers of a clue's further parts.
@@ -118,9 +118,9 @@ func (d *Document) shownAnswer(c *Clue, i int) string {
 
 var (
 	// inlineSyntax matches a character that may start formatting, a formula, an entity or a placeholder.
-	inlineSyntax = regexp.MustCompile("[\\\\*_`\\[<~$&|{]")
+	inlineSyntax = lazyregexp.New("[\\\\*_`\\[<~$&|{]")
 	// blockSyntax matches the start of a line that would be a heading, a quotation, a rule or an item of a list.
-	blockSyntax = regexp.MustCompile(`^(\d*)([#>+=-]|[.)](?: |$))`)
+	blockSyntax = lazyregexp.New(`^(\d*)([#>+=-]|[.)](?: |$))`)
 )
 
 // escapeMarkdown returns the Markdown that is rendered as a line of plain text.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"html"
-	"regexp"
 	"strings"
 	"unicode"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/yuin/goldmark/extension"
 	ghtml "github.com/yuin/goldmark/renderer/html"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 )
 
@@ -43,7 +43,7 @@ var numberedClue = map[string]string{
 	"ar": "اللغز %d", "de": "Aufgabe %d", "en": "Clue %d", "es": "Prueba %d", "fr": "Énigme %d", "ja": "問題%d",
 }
 
-var generatedID = regexp.MustCompile(`^(clue|line|row)-`)
+var generatedID = lazyregexp.New(`^(clue|line|row)-`)
 
 // IsGeneratedID reports whether an id has the form of those that the console and the importers give to clues.
 func IsGeneratedID(id fsm.ClueID) bool { return generatedID.MatchString(string(id)) }
@@ -77,7 +77,7 @@ var (
 	)
 
 	// notText matches a comment, a spoiler or a tag. The text may end within the first two.
-	notText = regexp.MustCompile(`(?is)<!--.*?(-->|$)|<details.*?(</details>|$)|</?[a-z][^>]*>`)
+	notText = lazyregexp.New(`(?is)<!--.*?(-->|$)|<details.*?(</details>|$)|</?[a-z][^>]*>`)
 
 	withoutPlaceholders = strings.NewReplacer(answerPlaceholder, "…", teamPlaceholder, "…")
 )

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"io"
-	"regexp"
 	"sort"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/message"
 )
 
@@ -41,9 +41,9 @@ func (e *YAMLSyntaxError) WithAdvice(m message.Message) message.Message {
 var (
 	yamlMask     = strings.NewReplacer("?", "\uFDD0", "\u0085", "\uFDD1", "\u2028", "\uFDD2", "\u2029", "\uFDD3")
 	yamlUnmask   = strings.NewReplacer("\uFDD0", "?", "\uFDD1", "\u0085", "\uFDD2", "\u2028", "\uFDD3", "\u2029")
-	yamlReserved = regexp.MustCompile(`[\x{FDD0}-\x{FDD3}]|\\(u|U0000)(?i:FDD[0-3])`)
+	yamlReserved = lazyregexp.New(`[\x{FDD0}-\x{FDD3}]|\\(u|U0000)(?i:FDD[0-3])`)
 
-	yamlErrorPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
+	yamlErrorPrefix = lazyregexp.New(`^yaml: (line \d+: )?`)
 )
 
 // ParseYAMLNodes returns the root node of each document in data that is not empty. Aliases

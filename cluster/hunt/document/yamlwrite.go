@@ -2,12 +2,13 @@ package document
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // yamlWidth is the column beyond which a list or object is spread over lines, and a text is folded.
@@ -231,9 +232,9 @@ func fold(s string, width int) (lines []string) {
 
 var (
 	// notPlain matches what a reader of YAML 1.1 or 1.2 takes for another type, or what begins like syntax.
-	notPlain = regexp.MustCompile(`(?i)^((y|n|yes|no|on|off|true|false|null|\d[-+.:_\da-fxo]*)$|[^\pL\pN])`)
+	notPlain = lazyregexp.New(`(?i)^((y|n|yes|no|on|off|true|false|null|\d[-+.:_\da-fxo]*)$|[^\pL\pN])`)
 	// maskEscape matches the escapes that ParseYAMLNodes rejects wherever they appear.
-	maskEscape = regexp.MustCompile(`\\((u|U0000)(?i:FDD[0-3]))`)
+	maskEscape = lazyregexp.New(`\\((u|U0000)(?i:FDD[0-3]))`)
 )
 
 // yamlScalar returns a string on one line, with the least quoting that preserves it.

@@ -14,13 +14,14 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"filippo.io/keygen"
 	"golang.org/x/crypto/acme"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // ChallengePath is the prefix of the paths that ServeChallenge handles.
@@ -51,7 +52,7 @@ func (a *ACME) deriveAccount() (*account, error) {
 	return &account{key, thumbprint}, err
 }
 
-var challengeToken = regexp.MustCompile(`^[\w-]{22,128}$`)
+var challengeToken = lazyregexp.New(`^[\w-]{22,128}$`)
 
 // ServeChallenge responds to an HTTP-01 challenge. The response depends only on the token and
 // the account key (RFC 8555, section 8.3), so the node need not know the order. Responding to

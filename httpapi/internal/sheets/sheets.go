@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"cairn/cluster/hunt/document"
@@ -170,7 +171,12 @@ var Policy = func() string {
 		base64.StdEncoding.EncodeToString(hash[:]) + "'"
 }()
 
-var page = template.Must(template.New("sheets").Funcs(template.FuncMap{
+// page is parsed at its first use, because most commands print no sheets.
+var page = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("sheets").Funcs(functions).Parse(source))
+})
+
+var functions = template.FuncMap{
 	"policy":   func() string { return Policy },
 	"script":   func() template.JS { return script },
 	"join":     JoinLink,
@@ -180,7 +186,7 @@ var page = template.Must(template.New("sheets").Funcs(template.FuncMap{
 	"length":   utf8.RuneCountInString,
 	"qr":       svg(NewQR),
 	"postedQR": svg(newPostedQR),
-}).Parse(source))
+}
 
 func svg(encode func(string) (QR, error)) func(string, int, string) (template.HTML, error) {
 	return func(label string, width int, text string) (template.HTML, error) {
@@ -193,4 +199,4 @@ func svg(encode func(string) (QR, error)) func(string, int, string) (template.HT
 }
 
 // Write renders the set. The page contains secrets: every code in the set.
-func (s *Set) Write(w io.Writer) error { return page.Execute(w, s) }
+func (s *Set) Write(w io.Writer) error { return page().Execute(w, s) }

@@ -3,12 +3,12 @@ package site
 import (
 	"errors"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/reach"
@@ -24,7 +24,7 @@ const (
 
 // publicHost matches a host and port of at most 206 bytes in ASCII, so that no letter of another script can imitate
 // a name.
-var publicHost = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,199}(:\d{1,5})?$`)
+var publicHost = lazyregexp.New(`^[a-z0-9][a-z0-9.-]{0,199}(:\d{1,5})?$`)
 
 // ParsePublicOrigin returns an address that an admin may confirm, in the form in which browsers write an origin.
 func ParsePublicOrigin(raw string) (string, error) {

@@ -77,8 +77,8 @@ var (
 	// prose matches a text that has a word and a space.
 	prose = regexp.MustCompile(`(?s)\pL\pL.* | .*\pL\pL`)
 	// internalCall matches the functions whose arguments no organizer reads.
-	internalCall = regexp.MustCompile(`^(panic|impossible|violation|digestf|newReplacer|pattern|regexp\.\w+|c\.Require|` +
-		`g\.derive|g\.newCode|strings\.(Contains|HasPrefix|TrimPrefix))$|\blog\.\w+$`)
+	internalCall = regexp.MustCompile(`^(panic|impossible|violation|digestf|newReplacer|pattern|(lazy)?regexp\.\w+|` +
+		`c\.Require|g\.derive|g\.newCode|strings\.(Contains|HasPrefix|TrimPrefix))$|\blog\.\w+$`)
 	// codedError matches the kinds of errors for which the console has a sentence of its own.
 	codedError = regexp.MustCompile(
 		`^fsm\.(Internal|OutcomeUnknown|Overloaded|PreconditionFailed|RateLimited|Stale|Unauthenticated|Unavailable)$`)

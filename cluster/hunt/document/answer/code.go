@@ -5,9 +5,10 @@ import (
 	"encoding/base32"
 	"errors"
 	"net/url"
-	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // crockford is Crockford's Base32 alphabet, which omits I, L, O and U.
@@ -43,12 +44,12 @@ func HasChecksum(key string) bool {
 }
 
 var (
-	checkedCode   = regexp.MustCompile(`^[` + crockford + `]{5}-[` + crockford + `]{5}$`)
-	generatedCode = regexp.MustCompile(`^[` + crockford + `]{4}-[` + crockford + `]{4}$`)
+	checkedCode   = lazyregexp.New(`^[` + crockford + `]{5}-[` + crockford + `]{5}$`)
+	generatedCode = lazyregexp.New(`^[` + crockford + `]{4}-[` + crockford + `]{4}$`)
 	// stationLink captures the hunt and the code. It accepts any host, because a cluster may have several.
-	stationLink = regexp.MustCompile(`(?i)^\S*/h/([^/\s]+)/c/?#(.+)$`)
+	stationLink = lazyregexp.New(`(?i)^\S*/h/([^/\s]+)/c/?#(.+)$`)
 	// foreignCode recognizes the usual contents of other QR codes.
-	foreignCode = regexp.MustCompile(`(?i)://|^(www\.|(wifi|mailto|tel|sms|smsto|geo|begin|mecard):)`)
+	foreignCode = lazyregexp.New(`(?i)://|^(www\.|(wifi|mailto|tel|sms|smsto|geo|begin|mecard):)`)
 
 	lookalikes = strings.NewReplacer("o", "0", "i", "1", "l", "1")
 )

@@ -1,12 +1,12 @@
 package answer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/game"
 )
 
@@ -57,7 +57,7 @@ func (m *Matcher) Compare(guess string, r Result) Comparison {
 
 // symbolic matches a key that looks like a symbol or an abbreviation: one letter, two letters of which the first is a
 // capital, or a word with a capital inside. Examples are "m", "Co" and "NaCl".
-var symbolic = regexp.MustCompile(`^\PL*(\pL|\p{Lu}\pL)\PL*$|[\pL\pN]\p{Lu}`)
+var symbolic = lazyregexp.New(`^\PL*(\pL|\p{Lu}\pL)\PL*$|[\pL\pN]\p{Lu}`)
 
 // asOnAPhone returns a key as a keyboard writes it that begins each answer with a capital letter. It leaves a key
 // alone whose meaning that could change, such as "pH" or "mm".

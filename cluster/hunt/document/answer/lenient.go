@@ -1,12 +1,13 @@
 package answer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 const (
@@ -19,8 +20,8 @@ const (
 
 var (
 	// ignorableWord ends after an apostrophe, so that an elided article (l'arbre) is a word.
-	ignorableWord = regexp.MustCompile(`[^\s\pZ'’]+['’]?[\s\pZ]*`)
-	romanNumber   = regexp.MustCompile(`(?i)^M*(C[MD]|D?C*)(X[CL]|L?X*)(I[XV]|V?I*)$`)
+	ignorableWord = lazyregexp.New(`[^\s\pZ'’]+['’]?[\s\pZ]*`)
+	romanNumber   = lazyregexp.New(`(?i)^M*(C[MD]|D?C*)(X[CL]|L?X*)(I[XV]|V?I*)$`)
 )
 
 func (a *Answer) isLenient() bool { return a.Typos > 0 || len(a.Ignore) > 0 }

@@ -1,7 +1,6 @@
 package answer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -9,6 +8,8 @@ import (
 
 	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // Normalization selects the differences between two texts that matching ignores.
@@ -56,7 +57,7 @@ func (n Normalization) strictness() int {
 // NormalizationNames returns the names in the API, indexed by Normalization.
 func NormalizationNames() []string { return slices.Clone(normalizations[:]) }
 
-var flagPattern = regexp.MustCompile(`(?s)^[\pL\pN_][\pL\pM\pN_.-]*\{.*\}$`)
+var flagPattern = lazyregexp.New(`(?s)^[\pL\pN_][\pL\pM\pN_.-]*\{.*\}$`)
 
 // DefaultFor returns the normalization of an answer that specifies none, in a hunt
 // whose default is n. A flag (word{...}) gets Trim, unless n is itself meant for flags.

@@ -1,10 +1,11 @@
 package answer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // Notation says how a hunt reads signs and numbers. The empty Notation is the basic one, which knows no language.
@@ -62,10 +63,10 @@ func (n Notation) AsThousands(number string) string {
 
 var (
 	// roundThousands is no fraction if one of the hunt's languages reads it as thousands: 5 is not written as "5,000".
-	roundThousands = regexp.MustCompile(`\d([.,])000\b`)
-	threeDecimals  = regexp.MustCompile(`\d[.,]\d{3}\b`)
+	roundThousands = lazyregexp.New(`\d([.,])000\b`)
+	threeDecimals  = lazyregexp.New(`\d[.,]\d{3}\b`)
 	// lakhs has the groups of South Asia: "1,00,000".
-	lakhs = regexp.MustCompile(`^[+-]?[1-9]\d?(,\d\d)+,\d{3}(\.\d+)?$`)
+	lakhs = lazyregexp.New(`^[+-]?[1-9]\d?(,\d\d)+,\d{3}(\.\d+)?$`)
 )
 
 // marksOf returns the thousands separators with which a text may have been written, the likeliest first. n must be

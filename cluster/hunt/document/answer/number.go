@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"math/big"
-	"regexp"
 	"strings"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // plainNumber is the syntax of numbers in a document. The exponent is limited because a fraction
 // stores all of its digits.
-var plainNumber = regexp.MustCompile(`^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d{1,3})?$`)
+var plainNumber = lazyregexp.New(`^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d{1,3})?$`)
 
 // parseDecimal returns the exact value of a plain number, or nil.
 func parseDecimal(s string) *big.Rat {
@@ -42,13 +43,13 @@ func warnNumber(a *Answer, c *Guessable, report Report) {
 // notations are the ways in which teams write numbers. Each has a pattern and a conversion to the
 // plain syntax. "1,250" is in two of them, and under the basic Notation is correct if either reading is.
 var notations = []struct {
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 	plain   *strings.Replacer
 }{
-	{regexp.MustCompile(`^[+-]?[1-9]\d{0,2}(,\d{3})+(\.\d+)?$`), strings.NewReplacer(",", "")},
-	{regexp.MustCompile(`^[+-]?[1-9]\d{0,2}(\.\d{3})+(\.\d{3}|,\d+)$`), strings.NewReplacer(".", "", ",", ".")},
-	{regexp.MustCompile(`^[+-]?[1-9]\d{0,2}([ ']\d{3})+([.,]\d+)?$`), strings.NewReplacer(" ", "", "'", "", ",", ".")},
-	{regexp.MustCompile(`^[^ ']+$`), strings.NewReplacer(",", ".")},
+	{lazyregexp.New(`^[+-]?[1-9]\d{0,2}(,\d{3})+(\.\d+)?$`), strings.NewReplacer(",", "")},
+	{lazyregexp.New(`^[+-]?[1-9]\d{0,2}(\.\d{3})+(\.\d{3}|,\d+)$`), strings.NewReplacer(".", "", ",", ".")},
+	{lazyregexp.New(`^[+-]?[1-9]\d{0,2}([ ']\d{3})+([.,]\d+)?$`), strings.NewReplacer(" ", "", "'", "", ",", ".")},
+	{lazyregexp.New(`^[^ ']+$`), strings.NewReplacer(",", ".")},
 }
 
 var errNotNumber = errors.New("the answer must be a number such as 42 or 0.6, without a unit")

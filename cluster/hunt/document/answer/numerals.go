@@ -2,7 +2,6 @@ package answer
 
 import (
 	"math/big"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // A number is compared by its value, which is written in plain digits: "-1250.5", or "3th" for an ordinal. It is read
@@ -71,10 +72,10 @@ func (v vocabulary) joinNumbers(tokens []token, groupMark byte) []token {
 
 var (
 	// leadingGroup can precede a space and three more digits.
-	leadingGroup = regexp.MustCompile(`^-?[1-9]\d{0,2}$`)
-	laterGroup   = regexp.MustCompile(`^\d{3}([.,]\d+)?$`)
+	leadingGroup = lazyregexp.New(`^-?[1-9]\d{0,2}$`)
+	laterGroup   = lazyregexp.New(`^\d{3}([.,]\d+)?$`)
 	// ambiguousNumber is a fraction in some languages, and a whole number in others.
-	ambiguousNumber = regexp.MustCompile(`^-?[1-9]\d{0,2}[.,]\d{3}$`)
+	ambiguousNumber = lazyregexp.New(`^-?[1-9]\d{0,2}[.,]\d{3}$`)
 )
 
 // readDigits reads a number that begins with digits, such as "1 000", "3rd" or "2.5 million", and counts its tokens.

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // pattern returns the expression that matches a whole guess.
@@ -37,7 +39,7 @@ func (a *Answer) RegexSize() int {
 }
 
 // unicodeRange matches what may be the end of a range of characters beyond U+07FF.
-var unicodeRange = regexp.MustCompile(`-(?:\\x\{|[^\x00-\x{7FF}])`)
+var unicodeRange = lazyregexp.New(`-(?:\\x\{|[^\x00-\x{7FF}])`)
 
 // RegexClasses estimates the size of a Regex answer's sets of characters, which RegexSize counts as
 // one instruction each. The unit is a Unicode class. It does not parse the pattern.

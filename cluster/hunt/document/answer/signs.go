@@ -1,13 +1,14 @@
 package answer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // Loose drops sentence punctuation, which is right for "T-shirt" and "Piano!", but not for "x-1" and "5!". Under a
@@ -24,14 +25,14 @@ var (
 	keyboardSigns = newReplacer("× *  ÷ /  ≤ <=  ≥ >=")
 	// productDots are signs only in an expression. Elsewhere they may be Morse, or separate words.
 	productDots = newReplacer("· *  ⋅ *")
-	superscript = regexp.MustCompile(`([\pL)])([⁰¹²³⁴-⁹⁺⁻])`)
+	superscript = lazyregexp.New(`([\pL)])([⁰¹²³⁴-⁹⁺⁻])`)
 
 	// bareTerm has no sign, but a guess with one is another term: "2x" is not "2-x".
-	bareTerm = regexp.MustCompile(`^(xy|\d{1,2}[xyz]\d{0,2}|[xyz]\d{1,2})$`)
+	bareTerm = lazyregexp.New(`^(xy|\d{1,2}[xyz]\d{0,2}|[xyz]\d{1,2})$`)
 	// anion ends with its charge: "NO3-".
-	anion = regexp.MustCompile(`^(\(?[A-Z][a-z]?[\d^ )]*)+-$`)
+	anion = lazyregexp.New(`^(\(?[A-Z][a-z]?[\d^ )]*)+-$`)
 	// operand is a run of letters that can be part of an expression: a variable, a product, or a function.
-	operand = regexp.MustCompile(`^([a-zA-Z\p{Greek}]|[abcxyz]{2,3}|[a-z]x|x[a-z]|` +
+	operand = lazyregexp.New(`^([a-zA-Z\p{Greek}]|[abcxyz]{2,3}|[a-z]x|x[a-z]|` +
 		`((arc)?(sin|cos|tan|cot)h?|log|ln|exp|sqrt)x?|abs|lim|pi|inf)$`)
 
 	// expressionSign finds a sign that counts in any expression.
@@ -46,7 +47,7 @@ var (
 		`[abnxyz)]\^`,                             // x², which may be typed as x^2
 	)
 	// signAtLetter is a minus or a ratio, unless the text is a label.
-	signAtLetter = regexp.MustCompile(`\pL ?-|- ?\pL|\pL:\S|:\pL`)
+	signAtLetter = lazyregexp.New(`\pL ?-|- ?\pL|\pL:\S|:\pL`)
 	// label looks like an expression, but its hyphens only separate.
 	label = anyOf(
 		`[A-MO-W]`,                        // B-52. A phone's keyboard may have capitalized X, Y, Z or N
@@ -66,7 +67,7 @@ var (
 	)
 )
 
-func anyOf(patterns ...string) *regexp.Regexp { return regexp.MustCompile(strings.Join(patterns, "|")) }
+func anyOf(patterns ...string) *lazyregexp.Regexp { return lazyregexp.New(strings.Join(patterns, "|")) }
 
 // isSigned reports whether an answer or a nudge is compared by its signed form.
 func (c *Guessable) isSigned(a *Answer) bool {

@@ -1,20 +1,21 @@
 package answer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 var (
 	// keyboardVariants are the characters that depend on the keyboard, and not on what the writer knows.
 	keyboardVariants = newReplacer("’ '  ‘ '  ʼ '  ´ '  ` '  ′ '  œ oe")
 	// spelledWord ends after an apostrophe, so that an elided article (l'arbre) is a word.
-	spelledWord = regexp.MustCompile(`'?[\pL\pM\pN]+'?`)
+	spelledWord = lazyregexp.New(`'?[\pL\pM\pN]+'?`)
 )
 
 // spelling returns a text without the differences that are no spelling mistakes: case, repeated spaces, the shape of

@@ -1,9 +1,10 @@
 package answer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 func checkText(a *Answer, c *Guessable, report Report) {
@@ -160,7 +161,7 @@ func (m *textMatcher) lookUpLoosely(text string) int {
 }
 
 // shortNumber can be found by enumeration in minutes at the default rate limit.
-var shortNumber = regexp.MustCompile(`^\d{1,4}$`)
+var shortNumber = lazyregexp.New(`^\d{1,4}$`)
 
 func warnText(a *Answer, c *Guessable, report Report) {
 	warnNumber(a, c, report)

@@ -1,13 +1,14 @@
 package answer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"golang.org/x/text/unicode/norm"
 	"golang.org/x/text/width"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // language has the words of one language that forgiving matching knows, in their Alnum forms. Those have no case,
@@ -145,7 +146,7 @@ const englishOrdinals = "first second third fourth fifth sixth seventh eighth ni
 	"thirteenth fourteenth fifteenth sixteenth seventeenth eighteenth nineteenth"
 
 // abbreviatedStreet is also short for "saint". If all three were equivalents, "saint" would pass for "street".
-var abbreviatedStreet = regexp.MustCompile(`(?i)(\pL\s+)st\b`)
+var abbreviatedStreet = lazyregexp.New(`(?i)(\pL\s+)st\b`)
 
 func english() *language {
 	l := newLanguage("a an the")
@@ -207,7 +208,7 @@ func english() *language {
 var umlauts = newReplacer("ä ae  ö oe  ü ue  Ä AE  Ö OE  Ü UE")
 
 // germanOrdinal is a number with a point, as in "3. Stock".
-var germanOrdinal = regexp.MustCompile(`\b(\d\d?)\.(\s|$)`)
+var germanOrdinal = lazyregexp.New(`\b(\d\d?)\.(\s|$)`)
 
 func german() *language {
 	l := newLanguage("der die das den dem des ein eine einen einem einer eines")
@@ -319,7 +320,7 @@ func french() *language {
 }
 
 // arabicArticle begins a word of at least two more letters.
-var arabicArticle = regexp.MustCompile(`(^|\s)ال(\pL\pM*\pL)`)
+var arabicArticle = lazyregexp.New(`(^|\s)ال(\pL\pM*\pL)`)
 
 // arabic has both genders and cases, and the common spellings without a hamza or with ه for ة.
 func arabic() *language {

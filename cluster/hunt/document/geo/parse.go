@@ -2,11 +2,12 @@ package geo
 
 import (
 	"errors"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"golang.org/x/text/width"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 var (
@@ -24,13 +25,13 @@ var marks = strings.NewReplacer(
 const decimal = `\d+(?:\.\d+)?`
 
 var (
-	geoURI       = regexp.MustCompile(`^GEO:(-?` + decimal + `),(-?` + decimal + `)(?:,-?` + decimal + `)?((?:;[^;?]+)*)(\?.*)?$`)
-	decimalComma = regexp.MustCompile(`(\d),(\d)`)
-	signedNumber = regexp.MustCompile(`[+-]?` + decimal)
-	degrees      = regexp.MustCompile(`[+-]?` + decimal + ` ?°`)
-	hemisphere   = regexp.MustCompile(`[NSEW]`)
+	geoURI       = lazyregexp.New(`^GEO:(-?` + decimal + `),(-?` + decimal + `)(?:,-?` + decimal + `)?((?:;[^;?]+)*)(\?.*)?$`)
+	decimalComma = lazyregexp.New(`(\d),(\d)`)
+	signedNumber = lazyregexp.New(`[+-]?` + decimal)
+	degrees      = lazyregexp.New(`[+-]?` + decimal + ` ?°`)
+	hemisphere   = lazyregexp.New(`[NSEW]`)
 	// coordinate captures a hemisphere or a sign, degrees, minutes, seconds and a hemisphere.
-	coordinate = regexp.MustCompile(`^([NSEW+-]?) ?(` + decimal + `)` +
+	coordinate = lazyregexp.New(`^([NSEW+-]?) ?(` + decimal + `)` +
 		`(?:(?: ?° ?| )(` + decimal + `)(?:(?: ?' ?| )(` + decimal + `)(?: ?")?|(?: ?')?)|(?: ?°)?) ?([NSEW]?)$`)
 )
 
@@ -77,12 +78,12 @@ func (parser Parser) Parse(text string) (Point, error) {
 
 var (
 	// labeledPin is how Android shares a place. Its label may have lost the closing parenthesis.
-	labeledPin = regexp.MustCompile(`^GEO:0,0\?Q=(-?` + decimal + `), ?(-?` + decimal + `) ?(?:\(.*)?$`)
+	labeledPin = lazyregexp.New(`^GEO:0,0\?Q=(-?` + decimal + `), ?(-?` + decimal + `) ?(?:\(.*)?$`)
 	// townFirst is a Plus Code after the name of a place.
-	townFirst  = regexp.MustCompile(`^\pL[^+]*[ ,]([` + plusDigits + `]{4,8}\+[` + plusDigits + `]{2,}(?:[ ,].*)?)$`)
-	degreeWord = regexp.MustCompile(`(\d) ?(?:DEG|D)`)
-	colons     = regexp.MustCompile(`(\d):(\d+):(\d)`)
-	colon      = regexp.MustCompile(`(\d):(\d)`)
+	townFirst  = lazyregexp.New(`^\pL[^+]*[ ,]([` + plusDigits + `]{4,8}\+[` + plusDigits + `]{2,}(?:[ ,].*)?)$`)
+	degreeWord = lazyregexp.New(`(\d) ?(?:DEG|D)`)
+	colons     = lazyregexp.New(`(\d):(\d+):(\d)`)
+	colon      = lazyregexp.New(`(\d):(\d)`)
 )
 
 // meaningOfO is the hemisphere that O stands for, by language: Ost and oost, but ouest, oeste, ovest and oest.

@@ -3,8 +3,9 @@ package geo
 import (
 	"errors"
 	"math"
-	"regexp"
 	"strings"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // Plus Codes are specified by Open Location Code, https://github.com/google/open-location-code.
@@ -17,7 +18,7 @@ const (
 )
 
 // plusCode captures the digits before and after the plus sign. The name of a place may follow.
-var plusCode = regexp.MustCompile(`^([` + plusDigits + `]{2,8}0*)\+([` + plusDigits + `]*)(?:[ ,].*)?$`)
+var plusCode = lazyregexp.New(`^([` + plusDigits + `]{2,8}0*)\+([` + plusDigits + `]*)(?:[ ,].*)?$`)
 
 var errPlusCode = errors.New(
 	"a Plus Code has 4, 6 or 8 characters before the plus sign and at least 2 after it, as in 8FVC9G8F+6X",

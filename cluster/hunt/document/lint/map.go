@@ -1,18 +1,18 @@
 package lint
 
 import (
-	"regexp"
 	"slices"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 var (
-	placeholder = regexp.MustCompile(`\{[^{}]{0,40}\}`)
+	placeholder = lazyregexp.New(`\{[^{}]{0,40}\}`)
 	// filledPlaceholders are those that the pages replace; see httpapi/web/src/map/tiles.ts.
 	filledPlaceholders = []string{"{z}", "{x}", "{y}", "{-y}", "{s}", "{r}"}
 	// insecureOpenStreetMap matches tiles of OpenStreetMap over HTTP, which its tile usage policy forbids.
-	insecureOpenStreetMap = regexp.MustCompile(`(?i)^http://([a-c]\.)?tile\.(openstreetmap|osm)\.org[:/]`)
+	insecureOpenStreetMap = lazyregexp.New(`(?i)^http://([a-c]\.)?tile\.(openstreetmap|osm)\.org[:/]`)
 )
 
 // warnTiles reports placeholders such as {apikey}, and tiles that their server may block.

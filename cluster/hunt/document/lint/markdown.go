@@ -2,7 +2,6 @@ package lint
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,11 +11,12 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/internal/display"
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // strayField is a field at the start of a line of text. Indented too far in YAML,
 // it becomes part of the text above it, where teams can read it.
-var strayField = regexp.MustCompile(`(?m)^(retain|solution|points|answers|nudges|attempts|hints|unlock|skip|closes_at|prompt|title|round|` +
+var strayField = lazyregexp.New(`(?m)^(retain|solution|points|answers|nudges|attempts|hints|unlock|skip|closes_at|prompt|title|round|` +
 	`ending|arrive|after|secret|` +
 	`location|choices|require|registration|after_end|starts_at|ends_at|finish_clue|normalize|ranking|rounds|clues): `)
 
@@ -28,7 +28,7 @@ func warnStrayField(w *report, path, text string) {
 
 // starInWord matches asterisks that follow a letter or a digit. Scripts without blanks, such as Japanese, are left out,
 // because all of their emphasis stands inside a run of letters.
-var starInWord = regexp.MustCompile(`[\p{Latin}\p{Greek}\p{Cyrillic}\d]\*+[\pL\d]`)
+var starInWord = lazyregexp.New(`[\p{Latin}\p{Greek}\p{Cyrillic}\d]\*+[\pL\d]`)
 
 // warnInnerEmphasis reports emphasis that begins inside a word or a number. Its asterisks were probably meant to be
 // seen: Markdown shows 2*3*4 as 234.
@@ -56,7 +56,7 @@ func warnInnerEmphasis(w *report, path, markdown string) {
 }
 
 // imageWithSpace matches an image whose file name has a space, which CommonMark treats as plain text.
-var imageWithSpace = regexp.MustCompile(`!\[[^\]\n]*\]\(([^\s()<"]+(?: +[^\s()"]+)+\.\w+)\)`)
+var imageWithSpace = lazyregexp.New(`!\[[^\]\n]*\]\(([^\s()<"]+(?: +[^\s()"]+)+\.\w+)\)`)
 
 // warnLinks reports images and links that will not work in the player app.
 func warnLinks(ctx context.Context, w *report, d *document.Document) {
@@ -99,7 +99,7 @@ func warnLinks(ctx context.Context, w *report, d *document.Document) {
 }
 
 // activeElement matches the start of an element that would run code. The player app removes them.
-var activeElement = regexp.MustCompile(`(?i)<(iframe|script|embed|object)[\s/>]`)
+var activeElement = lazyregexp.New(`(?i)<(iframe|script|embed|object)[\s/>]`)
 
 // activeElementIn returns the name of the first such element outside of code, or "".
 func activeElementIn(markdown string) string {

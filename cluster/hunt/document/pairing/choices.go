@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 )
@@ -96,7 +96,7 @@ type comparedChoice struct {
 	deleted bool
 }
 
-var number = regexp.MustCompile(`[-−<>]?\pN+`)
+var number = lazyregexp.New(`[-−<>]?\pN+`)
 
 // comparedChoices returns the choices of a clue, followed by its deleted choices.
 func comparedChoices(d *document.Document, c *document.Clue) (out []*comparedChoice) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 )
 
@@ -30,7 +30,7 @@ func ImportedClueIDs(tasks []string) []fsm.ClueID {
 }
 
 // importedClueID matches a result of ImportedClueIDs, which may have gained a suffix that makes it unique.
-var importedClueID = regexp.MustCompile(`^row-[0-9a-f]{8}(-\d+)?$`)
+var importedClueID = lazyregexp.New(`^row-[0-9a-f]{8}(-\d+)?$`)
 
 func isRow(c *document.Clue) bool { return importedClueID.MatchString(string(c.ID)) }
 
@@ -196,7 +196,7 @@ func newComparedClue(c *document.Clue, index int) comparedClue {
 }
 
 // picture matches a picture or a recording in Markdown.
-var picture = regexp.MustCompile(`!\[[^\]\n]*\]\([^)\n]*\)|\[[^\]\n]*\]\(media:\w+#\w+\)`)
+var picture = lazyregexp.New(`!\[[^\]\n]*\]\([^)\n]*\)|\[[^\]\n]*\]\(media:\w+#\w+\)`)
 
 // CutPictures separates the pictures and recordings of a Markdown text, which organizers add to imported tasks.
 func CutPictures(markdown string) (words string, pictures []string) {

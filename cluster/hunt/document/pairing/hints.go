@@ -5,11 +5,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/cluster/worker"
 )
 
@@ -26,7 +26,7 @@ const importedHintPrefix = "hint-"
 // console's ids have the same prefix, but are longer.
 func IsImportedHintID(id string) bool { return importedHintID.MatchString(id) }
 
-var importedHintID = regexp.MustCompile(`^hint-[0-9a-f]{6}(-\d+)?$`)
+var importedHintID = lazyregexp.New(`^hint-[0-9a-f]{6}(-\d+)?$`)
 
 // KeepHintIDs gives each corrected hint of d the id that it has in before, the document being replaced.
 //

@@ -4,11 +4,11 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // textVariant is a text's translation into one language.
@@ -31,7 +31,7 @@ func variantID(key variantKey, original string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-var listIndex = regexp.MustCompile(`\[\d+\]`)
+var listIndex = lazyregexp.New(`\[\d+\]`)
 
 // fieldOf returns a path without its indexes, followed by the id of its clue if it is in one.
 func fieldOf(d *document.Document, path string) string {

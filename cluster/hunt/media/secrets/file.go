@@ -7,9 +7,9 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/message"
 )
 
@@ -132,8 +132,8 @@ func resolveLinks(dir fs.FS, name string) (string, error) {
 }
 
 var (
-	keyLines = regexp.MustCompile(`^\s*(?:[!-~]{32,}\s*){1,2}$`)
-	keyName  = regexp.MustCompile(`(?i)key|secret|token|passw|credential`)
+	keyLines = lazyregexp.New(`^\s*(?:[!-~]{32,}\s*){1,2}$`)
+	keyName  = lazyregexp.New(`(?i)key|secret|token|passw|credential`)
 )
 
 // isKeyFile recognizes the files of --key-file and --secret-file. They have no marker, and a puzzle

@@ -9,9 +9,9 @@ import (
 	"bytes"
 	"encoding/base64"
 	"io"
-	"regexp"
 	"unicode/utf8"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/message"
 )
 
@@ -45,31 +45,31 @@ const (
 )
 
 type signature struct {
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 	err     Error
 }
 
 // anywhere are searched for in the whole file. Each starts with a literal, which makes that fast.
 var anywhere = []signature{
-	{regexp.MustCompile(`cairn_[a-z]_[\w.-]{20}`), errToken},
-	{regexp.MustCompile(`whsec_[\w+/]{20}`), errToken},
-	{regexp.MustCompile(`CAIRN_SECRET["']?[=:] ?["']?[\w+/-]{16}`), errToken},
-	{regexp.MustCompile(`AWS_SECRET_ACCESS_KEY["']?[=:] ?["']?[\w+/-]{16}`), errKey},
+	{lazyregexp.New(`cairn_[a-z]_[\w.-]{20}`), errToken},
+	{lazyregexp.New(`whsec_[\w+/]{20}`), errToken},
+	{lazyregexp.New(`CAIRN_SECRET["']?[=:] ?["']?[\w+/-]{16}`), errToken},
+	{lazyregexp.New(`AWS_SECRET_ACCESS_KEY["']?[=:] ?["']?[\w+/-]{16}`), errKey},
 	// A header alone also occurs in programs that read keys.
-	{regexp.MustCompile(`PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn]){1,40}(?:[\w+/]{20}|[\w-]{1,20}: )`), errPrivateKey},
-	{regexp.MustCompile(`AGE-SECRET-KEY-[A-Z0-9-]{20}`), errPrivateKey},
-	{regexp.MustCompile(`/join#\w{4}-\w{4}-\w{4}`), errJoinCodes},
-	{regexp.MustCompile(`"join_code": ?"\w{4}-\w{4}-\w{4}`), errJoinCodes},
-	{regexp.MustCompile(`<meta name="cairn-sheets"`), errSheets},
-	{regexp.MustCompile(`cairn f1\x00`), errData}, // the trailer of package store's small files
+	{lazyregexp.New(`PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn]){1,40}(?:[\w+/]{20}|[\w-]{1,20}: )`), errPrivateKey},
+	{lazyregexp.New(`AGE-SECRET-KEY-[A-Z0-9-]{20}`), errPrivateKey},
+	{lazyregexp.New(`/join#\w{4}-\w{4}-\w{4}`), errJoinCodes},
+	{lazyregexp.New(`"join_code": ?"\w{4}-\w{4}-\w{4}`), errJoinCodes},
+	{lazyregexp.New(`<meta name="cairn-sheets"`), errSheets},
+	{lazyregexp.New(`cairn f1\x00`), errData}, // the trailer of package store's small files
 }
 
 // atStart identify a file by its first bytes.
 var atStart = []signature{
-	{regexp.MustCompile(`^cairn backup \d`), errBackup},
-	{regexp.MustCompile(`^age-encryption\.org/v1\n`), errBackup},
-	{regexp.MustCompile(`^cairn s1`), errData},
-	{regexp.MustCompile(`^PuTTY-User-Key-File-`), errPrivateKey},
+	{lazyregexp.New(`^cairn backup \d`), errBackup},
+	{lazyregexp.New(`^age-encryption\.org/v1\n`), errBackup},
+	{lazyregexp.New(`^cairn s1`), errData},
+	{lazyregexp.New(`^PuTTY-User-Key-File-`), errPrivateKey},
 }
 
 // Copy copies a file, and stops with an Error if its content must not be published. The caller must
@@ -120,11 +120,11 @@ func checkStart(head []byte) error {
 
 // The fields of a hunt in YAML or JSON. Parsing would miss a copy that has a mistake.
 var (
-	cluesField   = regexp.MustCompile(`clues"?:\s*(?:#.*\s*)*[-\[]`)
-	answersField = regexp.MustCompile(`answers"?:\s*[-\[#]`)
-	idField      = regexp.MustCompile(`\bid"?:`)
+	cluesField   = lazyregexp.New(`clues"?:\s*(?:#.*\s*)*[-\[]`)
+	answersField = lazyregexp.New(`answers"?:\s*[-\[#]`)
+	idField      = lazyregexp.New(`\bid"?:`)
 	// Stations precede the clues, which may then be beyond the first block.
-	stationCode = regexp.MustCompile(`stations"?:\s*[-\[](?s:.*)\bcode"?: ?"?[0-9A-Z]{4,5}-[0-9A-Z]{4,5}\b`)
+	stationCode = lazyregexp.New(`stations"?:\s*[-\[](?s:.*)\bcode"?: ?"?[0-9A-Z]{4,5}-[0-9A-Z]{4,5}\b`)
 )
 
 func isHunt(head []byte) bool {

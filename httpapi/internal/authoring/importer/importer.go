@@ -34,10 +34,10 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
@@ -291,7 +291,7 @@ func isList(text string) bool {
 }
 
 // mayBeHeader matches a first line with two short cells of words. They may be a clue, or names that are not known.
-var mayBeHeader = regexp.MustCompile(`^\s*[\pL\pM_ ]{1,25}\t[\pL\pM_ ]{1,25}\r?\n`)
+var mayBeHeader = lazyregexp.New(`^\s*[\pL\pM_ ]{1,25}\t[\pL\pM_ ]{1,25}\r?\n`)
 
 // divided reports whether most lines have a comma or a semicolon between cells. Verses end in one, and sentences have a
 // blank after it. The commas within a link to a map, as in "Hall | geo:47.2,8.5", divide nothing.

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document/pairing"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/cluster/worker"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -220,7 +220,7 @@ func (m *merger) mergeText(own, imported any, field string) any {
 }
 
 // emphasis matches words that are bold or in italics.
-var emphasis = regexp.MustCompile(`\B\*{1,3}([^*\s\\](?:[^*]*[^*\s\\])?)\*{1,3}\B|\b_([^_]+)_\b`)
+var emphasis = lazyregexp.New(`\B\*{1,3}([^*\s\\](?:[^*]*[^*\s\\])?)\*{1,3}\B|\b_([^_]+)_\b`)
 
 // mergeMarkdown treats the words and the pictures of a text as two fields, of which a source may have only one.
 func mergeMarkdown(own, imported string) string {

@@ -1,10 +1,11 @@
 package rehearsal
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // excerpts are the parts of a text that a team might copy into the field for its answer.
@@ -22,20 +23,20 @@ const maxProseWords = 60
 
 var (
 	// answerLabel captures the rest of a paragraph that announces an answer, in English, German, Spanish or French.
-	answerLabel = regexp.MustCompile(`(?im)(?:^a|\b(?:answers?|answer key|solutions?|antwort(?:en)?|lösung(?:en)?|` +
+	answerLabel = lazyregexp.New(`(?im)(?:^a|\b(?:answers?|answer key|solutions?|antwort(?:en)?|lösung(?:en)?|` +
 		`respuestas?|soluci(?:ón|ones)|réponses?))(?:\s*[:=]|\s(?:is|ist|lautet|es|est)\b:?)\s*(.+(?:\n.+)*)`)
 	// secondOption matches what shows that an "A:" does not stand for "Answer:".
-	secondOption = regexp.MustCompile(`(?i)\sb\s*:`)
+	secondOption = lazyregexp.New(`(?i)\sb\s*:`)
 	// markup matches the targets of links and images, and the marks of emphasis, none of which a team sees.
-	markup = regexp.MustCompile("\\]\\([^)\n]*\\)|[*`~]")
+	markup = lazyregexp.New("\\]\\([^)\n]*\\)|[*`~]")
 	// listMarker matches a bullet, or a number or a letter as in "1." and "b)".
-	listMarker = regexp.MustCompile(`(?m)^[\t ]*(?:[-+•]|\d{1,3}[.)])\s|(?:^|\s)\(?[a-hA-H1-9]\)\s`)
+	listMarker = lazyregexp.New(`(?m)^[\t ]*(?:[-+•]|\d{1,3}[.)])\s|(?:^|\s)\(?[a-hA-H1-9]\)\s`)
 	// itemEnd separates the items of an answer key.
-	itemEnd = regexp.MustCompile(`[\n;]|[,.!?](?:\s|$)|\)\s`)
+	itemEnd = lazyregexp.New(`[\n;]|[,.!?](?:\s|$)|\)\s`)
 	// sentenceEnd separates the parts of a text that stand by themselves. A colon needs a space, unlike that of 10:30.
-	sentenceEnd = regexp.MustCompile(`[\n()\[\]?¿？。：|]|[.!:](?:\s|$)|\s(?:[-–—]|[-=]>|→)\s`)
+	sentenceEnd = lazyregexp.New(`[\n()\[\]?¿？。：|]|[.!:](?:\s|$)|\s(?:[-–—]|[-=]>|→)\s`)
 	// alternatives matches a sentence that offers a choice, with a word for "or" or as a list with commas.
-	alternatives = regexp.MustCompile(`(?i)\s(?:or|oder|o|u|ou|oppure|/)\s|,.*,`)
+	alternatives = lazyregexp.New(`(?i)\s(?:or|oder|o|u|ou|oppure|/)\s|,.*,`)
 )
 
 // excerptsOf returns the excerpts of a title or of a text in Markdown. It takes linear time.

@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/xuri/excelize/v2"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // numberFormat is a format such as `0.00;(0.00);"none"` (ECMA-376, part 1, section 18.8.31).
@@ -41,21 +42,21 @@ const (
 
 var (
 	// literal matches what is not a placeholder: text, padding, and brackets with a color, a currency or a condition.
-	literal = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]*\]|[^\x00-\x7f]`)
+	literal = lazyregexp.New(`"[^"]*"|[\\_*].|\[[^\]]*\]|[^\x00-\x7f]`)
 	// elapsedUnit matches the brackets that are a placeholder: [h] is the hours, also beyond 24.
-	elapsedUnit = regexp.MustCompile(`(?i)^\[(?:h+|m+|s+)\]$`)
+	elapsedUnit = lazyregexp.New(`(?i)^\[(?:h+|m+|s+)\]$`)
 	// unsupportedBracket matches a condition such as [<100], and a choice of other numerals.
-	unsupportedBracket = regexp.MustCompile(`(?i)^\[(?:[<>=]|dbnum|natnum)`)
+	unsupportedBracket = lazyregexp.New(`(?i)^\[(?:[<>=]|dbnum|natnum)`)
 	// general matches the placeholders that show a number as it is.
-	general = regexp.MustCompile(`general|@`)
+	general = lazyregexp.New(`general|@`)
 	// decimals matches the placeholders after the decimal point.
-	decimals = regexp.MustCompile(`\.[0#]*`)
+	decimals = lazyregexp.New(`\.[0#]*`)
 	// noLeadingZero matches a format such as #.00.
-	noLeadingZero = regexp.MustCompile(`^[^0]*[#.][^0]*(?:\.|$)|^ *\.`)
+	noLeadingZero = lazyregexp.New(`^[^0]*[#.][^0]*(?:\.|$)|^ *\.`)
 	// twoElapsedDigits matches a format that begins as [hh]:mm does.
-	twoElapsedDigits = regexp.MustCompile(`^ *\[\w\w\]`)
+	twoElapsedDigits = lazyregexp.New(`^ *\[\w\w\]`)
 	// fraction matches the placeholders of a fraction. The groups are the whole part, if any, and the denominator.
-	fraction = regexp.MustCompile(`([#0?,]+ +)?[#0?]+ */ *([#0?]+|[1-9]\d*)`)
+	fraction = lazyregexp.New(`([#0?,]+ +)?[#0?]+ */ *([#0?]+|[1-9]\d*)`)
 )
 
 func parseFormat(code string, regional bool) numberFormat {
@@ -229,7 +230,7 @@ func (f *formatter) show(value any, code string) string {
 }
 
 // showInstead shows a text in the place of some placeholders, with the literals around them, as in `General" km"`.
-func (f *formatter) showInstead(text string, placeholders *regexp.Regexp, s section) string {
+func (f *formatter) showInstead(text string, placeholders *lazyregexp.Regexp, s section) string {
 	at := placeholders.FindStringIndex(s.placeholders)
 	if code := s.code[:at[0]] + "@" + s.code[at[1]:]; code != "@" {
 		return f.show(text, code)

@@ -2,12 +2,13 @@ package workbook
 
 import (
 	"cmp"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/xuri/excelize/v2"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 func plainText(text string) Cell { return Cell{Shown: text, Value: text} }
@@ -55,7 +56,7 @@ const (
 )
 
 // raisedByCustom matches what means the same on the baseline: the endings of 1st and XIXe, and signs such as ®.
-var raisedByCustom = regexp.MustCompile(`^(?:st|nd|rd|th|e|er|re|ère|ème|[^\pL\d]*)[\s.,]*$`)
+var raisedByCustom = lazyregexp.New(`^(?:st|nd|rd|th|e|er|re|ère|ème|[^\pL\d]*)[\s.,]*$`)
 
 // shift writes a raised or lowered run as plain text, so that ten squared is 10² and not 102. An exponent for which
 // there are no such characters becomes ^x or ^(n+1), which is uncertain.
@@ -83,7 +84,7 @@ func shift(text, alignment string) (shifted string, uncertain bool) {
 }
 
 // escapedCharacter matches how a character that XML cannot hold is stored, such as the carriage return _x000D_.
-var escapedCharacter = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
+var escapedCharacter = lazyregexp.New(`_x[0-9A-Fa-f]{4}_`)
 
 // unescape restores those characters, which excelize does neither in runs nor in the results of formulas.
 func unescape(s string) string {

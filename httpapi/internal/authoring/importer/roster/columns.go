@@ -29,7 +29,7 @@ var rosterMeanings = schema.IndexNames(rosterNames)
 // "What is the name of your team?" and "Student's first name".
 func parseRosterHeader(name string) schema.Header {
 	nameWords, ordinal, _ := schema.SplitName(name)
-	meaning := rosterMeanings[strings.Join(nameWords, "")]
+	meaning := rosterMeanings()[strings.Join(nameWords, "")]
 
 	if meaning == tables.Unknown {
 		nameWords = slices.DeleteFunc(nameWords, func(word string) bool { return slices.Contains(fillerWords, word) })
@@ -49,13 +49,13 @@ func parseRosterHeader(name string) schema.Header {
 
 // compoundMeaning returns the meaning of a known name, or of two that say whose name a column holds.
 func compoundMeaning(letters string) schema.Meaning {
-	if meaning := rosterMeanings[letters]; meaning != tables.Unknown {
+	if meaning := rosterMeanings()[letters]; meaning != tables.Unknown {
 		return meaning
 	}
 
 	otherOwners := []schema.Meaning{somePerson, someMember, schema.Division, schema.Unused}
 	for i := range letters {
-		first, second := rosterMeanings[letters[:i]], rosterMeanings[letters[i:]]
+		first, second := rosterMeanings()[letters[:i]], rosterMeanings()[letters[i:]]
 		for _, pair := range [][2]schema.Meaning{{first, second}, {second, first}} {
 			switch owner, part := pair[0], pair[1]; {
 			case part == someName && (owner == someTeam || owner == someGroup):
@@ -184,7 +184,7 @@ func (r *rosterReader) settleUnknown(d *tables.Layout) {
 		mostly := func(test func(string) bool) bool { return d.Content(i).Share(test) > 0.5 }
 		mentions := func(meanings ...schema.Meaning) bool {
 			return slices.ContainsFunc(decode.Words(d.Columns[i].Header), func(word string) bool {
-				return slices.Contains(meanings, rosterMeanings[word])
+				return slices.Contains(meanings, rosterMeanings()[word])
 			})
 		}
 

@@ -6,13 +6,13 @@ import (
 	"context"
 	"io"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/cluster/hunt/media/zipfs"
 	"cairn/fsm"
 	"cairn/fsm/message"
@@ -179,7 +179,7 @@ func (r *rosterReader) readTable(in io.Reader, v tables.Vocabulary) (_ *tables.T
 }
 
 // xmlStart matches the start of XML, but not that of a team's name such as "<3 Owls".
-var xmlStart = regexp.MustCompile(`^\s*<(?:\?xml|!|\w+List\b)`)
+var xmlStart = lazyregexp.New(`^\s*<(?:\?xml|!|\w+List\b)`)
 
 // readTeams converts the rows below the header.
 func (r *rosterReader) readTeams() error {
@@ -281,16 +281,16 @@ func (r *rosterReader) doubtNumbers() {
 }
 
 // bullet matches what begins an item of a typed list.
-var bullet = regexp.MustCompile(`^(?:\d{1,4}[.)]|[-*•–]) +`)
+var bullet = lazyregexp.New(`^(?:\d{1,4}[.)]|[-*•–]) +`)
 
 // namesList reports whether a text may be the title of a list, as "Class 5b" and "Teilnehmerliste" are.
 func namesList(text string) bool {
 	return slices.ContainsFunc(decode.Words(decode.Truncate(text, schema.MaxHeader)), func(word string) bool {
-		return listWord.MatchString(word) || rosterMeanings[word] == someClass || rosterMeanings[word] == somePerson
+		return listWord.MatchString(word) || rosterMeanings()[word] == someClass || rosterMeanings()[word] == somePerson
 	})
 }
 
-var listWord = regexp.MustCompile(`list[ae]?$|^roster$|^teams$|名簿`)
+var listWord = lazyregexp.New(`list[ae]?$|^roster$|^teams$|名簿`)
 
 // findNameHeader returns the index of a header that says only which column has the names, or -1. Titles may precede it.
 // In a plain list, however, "Nome" may be a pupil, and the lines above it are then no titles.

@@ -2,12 +2,12 @@ package roster
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
@@ -33,9 +33,9 @@ const halfDay = 12 * time.Hour
 
 var (
 	// startPattern matches a time such as 10:30, 10.30 Uhr, 10h30 or 2:10 PM, after an optional date.
-	startPattern = regexp.MustCompile(`(?i)^(?:(\d.{5,13}?)(?:T|,? ))?(\d\d?)[:.h](\d\d)(?::(\d\d)(?:\.\d+)?)?` +
+	startPattern = lazyregexp.New(`(?i)^(?:(\d.{5,13}?)(?:T|,? ))?(\d\d?)[:.h](\d\d)(?::(\d\d)(?:\.\d+)?)?` +
 		` ?(?:([ap])\.?m\.?|uhr|h)?(Z|[+-]\d\d:\d\d)?$`)
-	datePattern = regexp.MustCompile(`^(\d{1,4})([./-]) ?(\d\d?)[./-] ?(\d{1,4})\.?$`)
+	datePattern = lazyregexp.New(`^(\d{1,4})([./-]) ?(\d\d?)[./-] ?(\d{1,4})\.?$`)
 )
 
 // writtenStart is a start in its parts.
@@ -131,7 +131,7 @@ func (c calendar) parseStart(text string) (_ time.Time, ok bool) {
 }
 
 // elapsedStart matches a start that may count from the first: minutes, or a time with two or three parts.
-var elapsedStart = regexp.MustCompile(`^(\d{1,3})(?:[:.]([0-5]\d))?(?::([0-5]\d))?$`)
+var elapsedStart = lazyregexp.New(`^(\d{1,3})(?:[:.]([0-5]\d))?(?::([0-5]\d))?$`)
 
 // settleFirstStart records the time from which the starts count, or asks for it. Orienteering software counts from the
 // first start, so 0:18:00 is no time of day, unless the hunt is at night.
@@ -190,11 +190,11 @@ func isAtClockChange(text string, at time.Time) bool {
 }
 
 var (
-	limitWithColons = regexp.MustCompile(`^(\d{1,6}):([0-5]\d)(?::([0-5]\d))?([hm]?)$`)
-	limitInHours    = regexp.MustCompile(`^\d+h[0-5]\d$`)
-	unitWord        = regexp.MustCompile(`\pL+\.?`)
+	limitWithColons = lazyregexp.New(`^(\d{1,6}):([0-5]\d)(?::([0-5]\d))?([hm]?)$`)
+	limitInHours    = lazyregexp.New(`^\d+h[0-5]\d$`)
+	unitWord        = lazyregexp.New(`\pL+\.?`)
 	// groupedDigits matches "1.000" and "1 30", each of which could be two different numbers.
-	groupedDigits = regexp.MustCompile(`^[1-9]\d*[.,]\d{3}\D*$|\d \d`)
+	groupedDigits = lazyregexp.New(`^[1-9]\d*[.,]\d{3}\D*$|\d \d`)
 )
 
 // unitOf returns the unit with which the name of a column ends, as in "Limit (hours)" or "Limit mm:ss", or "".

@@ -1,9 +1,9 @@
 package roster
 
 import (
-	"regexp"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/schema"
 )
 
@@ -71,11 +71,11 @@ var fillerWords = strings.Fields("what is the of your our s please enter full wi
 	"cual es tu su el de del la l d du votre ton quel est le di della van het do da")
 
 // vacancyWords matches what a draw or a start list has in a place that nobody has taken.
-var vacancyWords = regexp.MustCompile(`(?i)^\(?(?:bye|tb[acd]|va[ck]ante?|reserved?|none|freilos|frei|exempt|libre|` +
+var vacancyWords = lazyregexp.New(`(?i)^\(?(?:bye|tb[acd]|va[ck]ante?|reserved?|none|freilos|frei|exempt|libre|` +
 	`[-–—?]+|n/a|null|nan)(?: ?\d+)?\)?$`)
 
 // gradebookRows matches the rows that Canvas adds to a class.
-var gradebookRows = regexp.MustCompile(`(?i)^(?:points possible|student, test|test student)$`)
+var gradebookRows = lazyregexp.New(`(?i)^(?:points possible|student, test|test student)$`)
 
 // roleHeader matches the name of a column that tells students from teachers.
-var roleHeader = regexp.MustCompile(`(?i)^(?:r[oô]les?|rol|rollen?)\d?$`)
+var roleHeader = lazyregexp.New(`(?i)^(?:r[oô]les?|rol|rollen?)\d?$`)

@@ -2,11 +2,11 @@ package schema
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/rest"
 )
@@ -48,7 +48,7 @@ type WrittenChoices struct {
 }
 
 // validSeparator matches up to three signs. A letter or a stray byte would divide words, and each row carries a copy.
-var validSeparator = regexp.MustCompile(`^[^\pL\pM\pN\x{fffd}]{0,3}$`)
+var validSeparator = lazyregexp.New(`^[^\pL\pM\pN\x{fffd}]{0,3}$`)
 
 // Parse returns the choices for a table whose columns can have the given meanings. The error is Invalid.
 func (w WrittenChoices) Parse(meanings []Meaning) (c Choices, err error) {

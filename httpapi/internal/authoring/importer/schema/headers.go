@@ -1,13 +1,14 @@
 package schema
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 )
 
@@ -26,16 +27,19 @@ const (
 // HeaderMeanings has the meaning of each name in headerNames, by its letters.
 var HeaderMeanings = IndexNames(headerNames)
 
-// IndexNames returns the meaning of each name by its letters. A name with an umlaut is also found as in "Loesung".
-func IndexNames(lists map[Meaning]string) map[string]Meaning {
-	m := map[string]Meaning{}
-	for meaning, names := range lists {
-		for name := range strings.FieldsSeq(names) {
-			m[strings.Join(decode.Words(name), "")] = meaning
-			m[strings.Join(decode.Words(umlauts.Replace(name)), "")] = meaning
+// IndexNames returns a function that gives the meaning of each name by its letters, and builds that index at its first
+// call. A name with an umlaut is also found as in "Loesung".
+func IndexNames(lists map[Meaning]string) func() map[string]Meaning {
+	return sync.OnceValue(func() map[string]Meaning {
+		m := map[string]Meaning{}
+		for meaning, names := range lists {
+			for name := range strings.FieldsSeq(names) {
+				m[strings.Join(decode.Words(name), "")] = meaning
+				m[strings.Join(decode.Words(umlauts.Replace(name)), "")] = meaning
+			}
 		}
-	}
-	return m
+		return m
+	})
 }
 
 var umlauts = strings.NewReplacer("ä", "ae", "ö", "oe", "ü", "ue")
@@ -74,11 +78,11 @@ func SplitName(name string) (nameWords []string, ordinal int, remark string) {
 func ParseHeader(name string) Header {
 	nameWords, ordinal, remark := SplitName(name)
 	letters := strings.Join(nameWords, "")
-	h := Header{Meaning: HeaderMeanings[letters], Ordinal: ordinal}
+	h := Header{Meaning: HeaderMeanings()[letters], Ordinal: ordinal}
 
 	// The letter of an option may be joined to the name, as in "optionb".
 	if runes := []rune(letters); h.Meaning == "" && len(runes) > 1 {
-		m := HeaderMeanings[string(runes[:len(runes)-1])]
+		m := HeaderMeanings()[string(runes[:len(runes)-1])]
 		isOption := m == SomeAnswer || m == Option || m == WrongOption
 		if n := OrdinalOf(string(runes[len(runes)-1])); n > 0 && isOption {
 			h = Header{m, n}
@@ -90,7 +94,7 @@ func ParseHeader(name string) Header {
 		h.Meaning = meaningOfWords(nameWords)
 	}
 
-	switch remarked := HeaderMeanings[strings.Join(decode.Words(remark), "")]; {
+	switch remarked := HeaderMeanings()[strings.Join(decode.Words(remark), "")]; {
 	case IsBare(name):
 		h.Meaning = SomeAnswer
 	case h.Meaning == Prompt && strings.HasSuffix(strings.TrimSpace(name), "#"): // the numbers of the questions
@@ -104,7 +108,7 @@ func ParseHeader(name string) Header {
 }
 
 // wordStart matches where a word begins in "correctOptionIndex".
-var wordStart = regexp.MustCompile(`(\p{Ll})(\p{Lu})`)
+var wordStart = lazyregexp.New(`(\p{Ll})(\p{Lu})`)
 
 // meaningOfWords returns the meaning of a name that is composed of known words in any order, such as "Text of the right
 // answer". One unknown word may change everything, as in "Your answer", so the meaning is then empty.
@@ -112,7 +116,7 @@ func meaningOfWords(words []string) Meaning {
 	var parts []Meaning
 	for _, word := range words {
 		if !slices.Contains(fillerWords, word) {
-			parts = append(parts, HeaderMeanings[word])
+			parts = append(parts, HeaderMeanings()[word])
 		}
 	}
 	if len(parts) == 0 || slices.Contains(parts, "") {
@@ -172,4 +176,4 @@ func OrdinalOf(word string) int {
 }
 
 // ClassCode matches the classes of sports and schools, such as W21, U12, H40E and 5a.
-var ClassCode = regexp.MustCompile(`^(?:\pL{1,2}[ -]?\d{1,2}[-+\pL]?|\d{1,2}[ -]?\pL)$`)
+var ClassCode = lazyregexp.New(`^(?:\pL{1,2}[ -]?\d{1,2}[-+\pL]?|\d{1,2}[ -]?\pL)$`)

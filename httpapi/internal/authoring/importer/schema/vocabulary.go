@@ -1,9 +1,9 @@
 package schema
 
 import (
-	"regexp"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 )
 
@@ -105,13 +105,13 @@ func KeepsBack(header, cell string) bool {
 	return keptBack.MatchString(strings.Join(name, "") + "=" + strings.TrimSpace(decode.Truncate(cell, MaxHeader)))
 }
 
-var keptBack = regexp.MustCompile(`(?i)^(?:(?:state|status|visibility|estado|statut)=(?:hidden|locked|draft|private|` +
+var keptBack = lazyregexp.New(`(?i)^(?:(?:state|status|visibility|estado|statut)=(?:hidden|locked|draft|private|` +
 	`inactive|disabled|unpublished|archived|deleted|versteckt|entwurf|oculto|borrador|caché|brouillon)|` +
 	`(?:is)?(?:visible|active|enabled|published|sichtbar|aktiv|activo|actif)=(?:no?|false|0|nein|falsch|non|faux|falso)|` +
 	`(?:is)?(?:hidden|draft|disabled|deleted|versteckt|oculto|cache)=(?:y|yes|true|1|x|ja|wahr|oui|vrai|s[ií]))$`)
 
 // TotalWords matches what a table calls the row of its sums.
-var TotalWords = regexp.MustCompile(`(?i)^(?:total(?:e|s| points| score)?|summe|gesamt|totaal|合計|المجموع):?$`)
+var TotalWords = lazyregexp.New(`(?i)^(?:total(?:e|s| points| score)?|summe|gesamt|totaal|合計|المجموع):?$`)
 
 // ordinals are the ways to count options, in the form that words returns.
 var ordinals = [][]string{

@@ -4,34 +4,31 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"golang.org/x/text/unicode/norm"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
 )
 
 var (
 	// withUnit captures the number in "$200" and "5 pts".
-	withUnit = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(?i)^\p{Sc}? ?(.*\d) ?(?:\p{Sc}|` + PointsWord + `|p)?\.?$`)
-	})
+	withUnit = lazyregexp.New(`(?i)^\p{Sc}? ?(.*\d) ?(?:\p{Sc}|` + PointsWord + `|p)?\.?$`)
 	// thousands matches a number such as "1.000", "1,000" or "1 000".
-	thousands = regexp.MustCompile(`^-?[1-9]\d{0,2}(?:[.,'’ ]\d{3})+$`)
-	half      = regexp.MustCompile(` ?½|(?:^| )1/2\b|^half(?: a)?`)
+	thousands = lazyregexp.New(`^-?[1-9]\d{0,2}(?:[.,'’ ]\d{3})+$`)
+	half      = lazyregexp.New(` ?½|(?:^| )1/2\b|^half(?: a)?`)
 )
 
 // parseAmount reads points, a price or a count, as people write them. mayBeFraction is true for "1.500", which is read
 // as 1500.
 func parseAmount(text string) (amount float64, mayBeFraction, ok bool) {
 	text = norm.NFKC.String(half.ReplaceAllString(decode.Truncate(text, schema.MaxHeader), ".5"))
-	if m := withUnit().FindStringSubmatch(text); m != nil {
+	if m := withUnit.FindStringSubmatch(text); m != nil {
 		text = m[1]
 	}
 	if thousands.MatchString(text) {
@@ -85,7 +82,7 @@ func (c *Clue) statedCost(text string) string {
 // readPoints reads the points of a row, which may stand at the end of its task.
 func (c *Clue) readPoints(r FieldSet) {
 	text := r.One(schema.Points)
-	if m := pointsRemark().FindStringSubmatch(c.source.task); m != nil {
+	if m := pointsRemark.FindStringSubmatch(c.source.task); m != nil {
 		remarked, _, ok := parseAmount(m[1] + m[2])
 		if ok && text == "" && strings.HasSuffix(c.source.task, m[0]) {
 			text = m[1] + m[2]

@@ -2,13 +2,13 @@ package build
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
 )
@@ -225,7 +225,7 @@ func TruthOptions(text string) (options []string, right int) {
 }
 
 // namesLabel matches an option such as "both A and B", which depends on the order of the others.
-var namesLabel = regexp.MustCompile(`(?i)(?:^|[ (])[a-f1-6ابجد](?:$|[ ,)&と])`)
+var namesLabel = lazyregexp.New(`(?i)(?:^|[ (])[a-f1-6ابجد](?:$|[ ,)&と])`)
 
 // neutralOrder returns the indexes of options in an order that says nothing about the answer. Many sheets list the
 // right option first. Shuffling hides that, but options in a natural order, such as rising numbers, are not shuffled,
@@ -290,7 +290,7 @@ func TruthOf(cell string) (right, known bool) {
 }
 
 // punctuatedNumber matches a part of a number such as 1,000, 2.5, 3/4 or 9:30.
-var punctuatedNumber = regexp.MustCompile(`\d[,./:]\d`)
+var punctuatedNumber = lazyregexp.New(`\d[,./:]\d`)
 
 // addTypedAnswers adds the answers that a row lists.
 func (c *Clue) addTypedAnswers(r FieldSet, values []string, t QuestionType) {
@@ -394,7 +394,7 @@ func (c *Clue) addChoices(r FieldSet, options []string, right []int, t QuestionT
 	asked, _ := countAsked(c.source.task)
 	isOpen := t == Unspecified && r.One(schema.Kind) == ""
 	mayNeedAll := isOpen && len(right) > 1 && c.timeLimit == 0
-	if (isOpen && (asksForAll().MatchString(c.source.task) || (asked > 1 && asked == len(right)))) ||
+	if (isOpen && (asksForAll.MatchString(c.source.task) || (asked > 1 && asked == len(right)))) ||
 		(mayNeedAll && asksInPlural.MatchString(c.source.task)) {
 		t = allOptions
 	}
@@ -494,17 +494,17 @@ func withoutPlaceholders(cells []string) []string {
 
 var (
 	// optionLabel matches "A) ", "(a) ", "B " or "1. ". A number needs its punctuation, or "1 km" would have a label.
-	optionLabel = regexp.MustCompile(`^\(?(?:([A-Ha-h])(?: ?(?:[).:]|->)\s*|\s+(?:- )?)|(\d)[).:]\s+)`)
+	optionLabel = lazyregexp.New(`^\(?(?:([A-Ha-h])(?: ?(?:[).:]|->)\s*|\s+(?:- )?)|(\d)[).:]\s+)`)
 	// letteredOption matches a label that is no initial and no article.
-	letteredOption = regexp.MustCompile(`^\(?[A-Ha-h]\)`)
+	letteredOption = lazyregexp.New(`^\(?[A-Ha-h]\)`)
 	// placeholder matches what people and programs write into a cell that has nothing.
-	placeholder = regexp.MustCompile(`(?i)^(?:[-–—]+|n/a|null|nan)$`)
+	placeholder = lazyregexp.New(`(?i)^(?:[-–—]+|n/a|null|nan)$`)
 	// innerLabel matches the start of the next option in "a) Rome b) Paris".
-	innerLabel = regexp.MustCompile(`[,;]?\s+(\(?[B-Hb-h]\))`)
+	innerLabel = lazyregexp.New(`[,;]?\s+(\(?[B-Hb-h]\))`)
 	// objectKey matches the label of an option in {"A": "Rome", "B": "Paris"}.
-	objectKey = regexp.MustCompile(`["']\w["']\s*:`)
+	objectKey = lazyregexp.New(`["']\w["']\s*:`)
 	// listElement matches a quoted element of a list that a program has written, such as ['Rome', "Paris"].
-	listElement = regexp.MustCompile(`"(.*?)"\s*[,\]]|'(.*?)'\s*[,\]]`)
+	listElement = lazyregexp.New(`"(.*?)"\s*[,\]]|'(.*?)'\s*[,\]]`)
 )
 
 // SplitList returns the elements of a list in one cell.
@@ -536,7 +536,7 @@ func SplitList(cell string) (list []string) {
 }
 
 // rightMark matches how an option is marked as right in its own cell: "*Paris", "Paris ✓" or "Paris (correct)".
-var rightMark = regexp.MustCompile(`^[*✓✔]\s*([^*]+)$|^([^*]+?)\s*(?:[*✓✔]|\((?i:correct|richtig|correcta)\))$`)
+var rightMark = lazyregexp.New(`^[*✓✔]\s*([^*]+)$|^([^*]+?)\s*(?:[*✓✔]|\((?i:correct|richtig|correcta)\))$`)
 
 // CutMarks removes the mark of the right option, if exactly one has it, and returns its index.
 func CutMarks(options []string) (bare []string, right []int) {
@@ -555,10 +555,10 @@ func CutMarks(options []string) (bare []string, right []int) {
 
 var (
 	// labeledKey captures the label of a key such as "B) Paris", and the start of the text after it.
-	labeledKey = regexp.MustCompile(`^\(?(\pL|\d)(?:[).:]| -)\s+(\S)`)
+	labeledKey = lazyregexp.New(`^\(?(\pL|\d)(?:[).:]| -)\s+(\S)`)
 	// OnlyLetters matches a key such as "b" or "a and c".
-	OnlyLetters = regexp.MustCompile(`(?i)^\(?[a-h]\)?(?:(?:, ?| and | und | et | y | & )[a-h]\)?)*\.?$`)
-	conjunction = regexp.MustCompile(`(?i)\)? (?:and|und|et|y|&) `)
+	OnlyLetters = lazyregexp.New(`(?i)^\(?[a-h]\)?(?:(?:, ?| and | und | et | y | & )[a-h]\)?)*\.?$`)
+	conjunction = lazyregexp.New(`(?i)\)? (?:and|und|et|y|&) `)
 )
 
 // OptionsAt returns the indexes of the options that a key such as "2", "B", "Option 2" or "1,3" refers to. It returns
@@ -575,7 +575,7 @@ func OptionsAt(key string, options []string, fromZero bool) (indexes []int) {
 
 	// Any punctuation separates. Where the comma is the decimal sign, a spreadsheet stores 1,3 as the number 1.3.
 	for _, word := range decode.Words(key) {
-		if m := schema.HeaderMeanings[word]; m == schema.Option || m == schema.SomeAnswer {
+		if m := schema.HeaderMeanings()[word]; m == schema.Option || m == schema.SomeAnswer {
 			continue
 		}
 

@@ -2,12 +2,12 @@ package build
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/game"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
@@ -148,7 +148,7 @@ func (s *source) mismatch(doc *document.Document, c *document.Clue, h habits) st
 }
 
 // fragmentSigns matches the signs at which a reader might cut an answer.
-var fragmentSigns = regexp.MustCompile(`[|;,/、\n]`)
+var fragmentSigns = lazyregexp.New(`[|;,/、\n]`)
 
 // maxFragments limits the fragments of one answer that are tried.
 const maxFragments = 8

@@ -8,11 +8,11 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/cluster/hunt/media/mediafile"
 	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
@@ -94,7 +94,7 @@ func (a *Attachments) Resolve(file string) string {
 	return path.Join(a.Dir, file)
 }
 
-var unsafeInName = regexp.MustCompile(`^[.-]+|[^\pL\pN._+-]+|\.+$`)
+var unsafeInName = lazyregexp.New(`^[.-]+|[^\pL\pN._+-]+|\.+$`)
 
 // Attach takes a file from the source for the clue with the given id, and returns its Path.
 func (a *Attachments) Attach(clueID fsm.ClueID, file string, use document.Use) (string, error) {
@@ -164,7 +164,7 @@ func IsWebAddress(s string) bool {
 	return strings.HasPrefix(s, "https://") || strings.HasPrefix(s, "http://")
 }
 
-var remotePicture = regexp.MustCompile(`(?i)(?:!\[[^\]\n]*\]\(<?|<img\s[^>]*src=["']?)(?:https?:)?//`)
+var remotePicture = lazyregexp.New(`(?i)(?:!\[[^\]\n]*\]\(<?|<img\s[^>]*src=["']?)(?:https?:)?//`)
 
 // LinkFiles attaches the files that a Markdown text refers to. A reference to an unusable file gets
 // a leading slash, which makes it plain text for players, and keeps the document valid.

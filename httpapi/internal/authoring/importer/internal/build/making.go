@@ -2,7 +2,6 @@ package build
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -11,6 +10,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 )
@@ -169,7 +169,7 @@ func (b *Builder) fixOrder() {
 }
 
 // PhotoWords matches a text that asks for a picture.
-var PhotoWords = regexp.MustCompile(`(?i)photo|foto|selfie|\bpic(ture)?s?\b|\bsnap\b|写真|撮|صور`)
+var PhotoWords = lazyregexp.New(`(?i)photo|foto|selfie|\bpic(ture)?s?\b|\bsnap\b|写真|撮|صور`)
 
 // guessMaking decides from the rows what is being made.
 func (b *Builder) guessMaking() string {

@@ -4,27 +4,27 @@ import (
 	"fmt"
 	"math"
 	"net/url"
-	"regexp"
 	"strings"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 )
 
 var (
 	// Link matches a web address or a geo URI. An app's Share button may put the name of the place before it.
-	Link = regexp.MustCompile(`(?i)(?:https?://|\bgeo:)\S+`)
+	Link = lazyregexp.New(`(?i)(?:https?://|\bgeo:)\S+`)
 	// likelyPosition matches two coordinates with at least four decimals, or degrees with a hemisphere or with minutes.
 	// "3, 4", "1,000" and "90°; 90" could be positions too, but rarely are.
-	likelyPosition = regexp.MustCompile(`(?i)\d[.,]\d{4}.*\d[.,]\d{4}|[°º˚].*[NSEW'′’]`)
+	likelyPosition = lazyregexp.New(`(?i)\d[.,]\d{4}.*\d[.,]\d{4}|[°º˚].*[NSEW'′’]`)
 
-	googleHost = regexp.MustCompile(`(^|\.)google(\.[a-z]{2,3}){1,2}$`)
-	appleHost  = regexp.MustCompile(`^maps\.apple(\.com)?$`)
-	osmHost    = regexp.MustCompile(`(^|\.)(openstreetmap\.(org|de|fr)|osm\.org)$`)
+	googleHost = lazyregexp.New(`(^|\.)google(\.[a-z]{2,3}){1,2}$`)
+	appleHost  = lazyregexp.New(`^maps\.apple(\.com)?$`)
+	osmHost    = lazyregexp.New(`(^|\.)(openstreetmap\.(org|de|fr)|osm\.org)$`)
 	// otherMapHost matches the sites whose links name a place, but have no position that can be read: they are short,
 	// or may have the longitude first.
-	otherMapHost = regexp.MustCompile(`(^|\.)(goo\.gl|g\.co|g\.page|share\.google|w3w\.co|what3words\.com|waze\.com|` +
+	otherMapHost = lazyregexp.New(`(^|\.)(goo\.gl|g\.co|g\.page|share\.google|w3w\.co|what3words\.com|waze\.com|` +
 		`mapy\.(cz|com)|here\.com|bit\.ly|tinyurl\.com)$|^maps?\.`)
 )
 
@@ -78,7 +78,7 @@ func FindPlace(text string) (_ FoundPlace, ok bool) {
 }
 
 // labelOfPosition matches what a link adds to a position, as in "loc:47.2,8.5 (Gate)".
-var labelOfPosition = regexp.MustCompile(`^loc:|\b\s*\(.*\)$`)
+var labelOfPosition = lazyregexp.New(`^loc:|\b\s*\(.*\)$`)
 
 // firstPoint returns the first of the texts that is a position, or nil.
 func firstPoint(texts ...string) *geo.Point {
@@ -92,7 +92,7 @@ func firstPoint(texts ...string) *geo.Point {
 }
 
 // earlierStops matches all but the end of a route, as in Google's "daddr=A to:B" and OpenStreetMap's "route=A;B".
-var earlierStops = regexp.MustCompile(`.*(?: to:|;)`)
+var earlierStops = lazyregexp.New(`.*(?: to:|;)`)
 
 // parameters returns the value of each parameter or, if that lists several stops, the last.
 func parameters(u *url.URL, names ...string) (values []string) {
@@ -109,17 +109,17 @@ func parameters(u *url.URL, names ...string) (values []string) {
 
 // The data of a link lists earlier places before the selected one, and the destination of a route last.
 var (
-	googlePlace       = regexp.MustCompile(`.*!3d(-?[\d.]+)!4d(-?[\d.]+)`)
-	googleDestination = regexp.MustCompile(`.*!1d(-?[\d.]+)!2d(-?[\d.]+)`)
-	googleSearch      = regexp.MustCompile(`/(?:place|search)/([^/]+)`)
-	googleLastStop    = regexp.MustCompile(`/dir(?:/+'?([^/@=]+?)'?)+/*(?:/@|/\w+=|$)`)
-	googleView        = regexp.MustCompile(`/@(-?[\d.]+,-?[\d.]+)`)
-	osmView           = regexp.MustCompile(`map=[\d.]+/(-?[\d.]+)/(-?[\d.]+)`)
-	osmShortLink      = regexp.MustCompile(`^/go/([\w~@]{1,10})`)
+	googlePlace       = lazyregexp.New(`.*!3d(-?[\d.]+)!4d(-?[\d.]+)`)
+	googleDestination = lazyregexp.New(`.*!1d(-?[\d.]+)!2d(-?[\d.]+)`)
+	googleSearch      = lazyregexp.New(`/(?:place|search)/([^/]+)`)
+	googleLastStop    = lazyregexp.New(`/dir(?:/+'?([^/@=]+?)'?)+/*(?:/@|/\w+=|$)`)
+	googleView        = lazyregexp.New(`/@(-?[\d.]+,-?[\d.]+)`)
+	osmView           = lazyregexp.New(`map=[\d.]+/(-?[\d.]+)/(-?[\d.]+)`)
+	osmShortLink      = lazyregexp.New(`^/go/([\w~@]{1,10})`)
 )
 
 // expand returns the template with the groups of the pattern's first match in the text, or "" without a match.
-func expand(pattern *regexp.Regexp, text, template string) string {
+func expand(pattern *lazyregexp.Regexp, text, template string) string {
 	match := pattern.FindStringSubmatchIndex(text)
 	if match == nil {
 		return ""

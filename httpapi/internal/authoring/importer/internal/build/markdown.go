@@ -2,13 +2,13 @@ package build
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/net/html"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 )
 
@@ -30,15 +30,15 @@ func Paragraphs(texts ...string) string {
 
 var (
 	// markup matches what Markdown would interpret inside a line. An underscore inside a word is plain.
-	markup = regexp.MustCompile("[\\\\*`\\[\\]<~]|\\b_+|_+\\b|&[#\\w]+;")
+	markup = lazyregexp.New("[\\\\*`\\[\\]<~]|\\b_+|_+\\b|&[#\\w]+;")
 	// blockStart matches what would start a heading, a quotation, a list or a rule. Lists with a
 	// hyphen or a number are kept, because they mean the same in plain text, but Morse may begin with a dash.
-	blockStart = regexp.MustCompile(`(?m)^(?:[#>+]|[-=][-=.·/ ]*$)`)
+	blockStart = lazyregexp.New(`(?m)^(?:[#>+]|[-=][-=.·/ ]*$)`)
 	// leadingNumber matches a year or a day at the start of a text, as in "1984. Who won?" A list would begin with 1.
-	leadingNumber = regexp.MustCompile(`^([2-9]|\d\d+)([.)]\s)`)
-	htmlTag       = regexp.MustCompile(`(?i)<(?:br|p|div|span|img|a|b|i|u|em|strong|font|center|table|ul|ol|h[1-6]|html)(?:\s[^<>]*)?/?>`)
-	lineBreaks    = regexp.MustCompile(`[ \t\r]*\n[ \t\r\n]*`)
-	spaces        = regexp.MustCompile(`[ \t\r\n\f]+`)
+	leadingNumber = lazyregexp.New(`^([2-9]|\d\d+)([.)]\s)`)
+	htmlTag       = lazyregexp.New(`(?i)<(?:br|p|div|span|img|a|b|i|u|em|strong|font|center|table|ul|ol|h[1-6]|html)(?:\s[^<>]*)?/?>`)
+	lineBreaks    = lazyregexp.New(`[ \t\r]*\n[ \t\r\n]*`)
+	spaces        = lazyregexp.New(`[ \t\r\n\f]+`)
 )
 
 // layoutLines turns single line breaks into hard ones, and more into the end of a paragraph.
@@ -154,7 +154,7 @@ func attribute(t html.Token, name string) string {
 var unsupportedElements = []string{"script", "style", "iframe", "object", "embed", "video", "audio", "svg", "form"}
 
 // PictureName matches the name of a picture's file.
-var PictureName = regexp.MustCompile(`(?i)[^\s"'=]+\.(?:jpe?g|png|gif|webp|svg)`)
+var PictureName = lazyregexp.New(`(?i)[^\s"'=]+\.(?:jpe?g|png|gif|webp|svg)`)
 
 // lostPicture matches what remains of a picture in a cell of HTML, or in a list in Markdown.
-var lostPicture = regexp.MustCompile(`\[` + PictureName.String() + `\]|!\[.*\]\(`)
+var lostPicture = lazyregexp.New(`\[` + PictureName.String() + `\]|!\[.*\]\(`)

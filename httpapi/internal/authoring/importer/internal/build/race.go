@@ -2,7 +2,6 @@ package build
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 )
@@ -78,14 +78,14 @@ const NoTimeLimit = "the source has no time limit for a score course; set clock.
 
 // The names that MapRun, OpenOrienteeringMap and Purple Pen give to the ends of a course.
 var (
-	StartName  = regexp.MustCompile(`(?i)^(S|STA)\d+$`)
-	finishName = regexp.MustCompile(`(?i)^(F|FIN)\d+$`)
+	StartName  = lazyregexp.New(`(?i)^(S|STA)\d+$`)
+	finishName = lazyregexp.New(`(?i)^(F|FIN)\d+$`)
 )
 
 // MapRun has the type of a course in its name (maprunners.weebly.com/event-types.html).
 var (
-	mapRunScatter = regexp.MustCompile(`\bPX[AU]S(\d{0,4})\b`)
-	mapRunScore   = regexp.MustCompile(`\bScore([A-Z])(\d{0,4})\b`)
+	mapRunScatter = lazyregexp.New(`\bPX[AU]S(\d{0,4})\b`)
+	mapRunScore   = lazyregexp.New(`\bScore([A-Z])(\d{0,4})\b`)
 )
 
 // detectRace makes a race of a list of check-ins that has one start and one finish.

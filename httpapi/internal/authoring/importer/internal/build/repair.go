@@ -3,7 +3,6 @@ package build
 import (
 	"cmp"
 	"errors"
-	"regexp"
 	"slices"
 	"sort"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 )
@@ -157,7 +157,7 @@ func (b *Builder) cutMarkdown(item decode.ItemName, s string) string {
 }
 
 // cluePath captures the clue, the field and the element that a problem is about.
-var cluePath = regexp.MustCompile(`^clues\[(\d+)\]\.(\w+)(?:\[(\d+)\])?`)
+var cluePath = lazyregexp.New(`^clues\[(\d+)\]\.(\w+)(?:\[(\d+)\])?`)
 
 // repair makes clues the clues of doc, and removes what the parser rejects until it is valid.
 func (b *Builder) repair(doc *document.Document, clues []*Clue) (*document.Document, error) {

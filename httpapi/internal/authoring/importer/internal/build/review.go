@@ -2,13 +2,13 @@ package build
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/message"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
@@ -54,28 +54,28 @@ func (c *Clue) doubt(condition bool, reason string) {
 func (c *Clue) lacksKey() bool { return c.lacksAnswer && len(c.row.Options) > 0 }
 
 // answerBetweenQuestions matches two questions that were read as one, as in "Sky? (blue) Sea?"
-var answerBetweenQuestions = regexp.MustCompile(`\?\s*(?:\([^()?]+\)|[^\s?]+(?: [^\s?]+)?\.\s)[^?]+\?`)
+var answerBetweenQuestions = lazyregexp.New(`\?\s*(?:\([^()?]+\)|[^\s?]+(?: [^\s?]+)?\.\s)[^?]+\?`)
 
 // notation matches an answer that is not meant to be typed as it stands: a tolerance, alternatives, a
 // remark in brackets, or the letter of an option that is missing.
-var notation = regexp.MustCompile(`\+/?-|±|\pL{3} ?/ ?\pL{3}| (?:or|oder|ou) |(?:^|\s)[(\[].*[)\]]|^[a-dA-D]\)`)
+var notation = lazyregexp.New(`\+/?-|±|\pL{3} ?/ ?\pL{3}| (?:or|oder|ou) |(?:^|\s)[(\[].*[)\]]|^[a-dA-D]\)`)
 
 // missingValue matches what stands in the place of a value: an error of a spreadsheet in any language, such as #REF! or
 // #¡VALOR!, or a reminder to fill it in.
-var missingValue = regexp.MustCompile(`^(?:#[¡¿]?\p{Lu}[\p{Lu}/0_ .]+[!?]|#(?:N/[ABD]|NV|Н/Д|GETTING_DATA|#{3,})|` +
+var missingValue = lazyregexp.New(`^(?:#[¡¿]?\p{Lu}[\p{Lu}/0_ .]+[!?]|#(?:N/[ABD]|NV|Н/Д|GETTING_DATA|#{3,})|` +
 	`(?:Err|Fehler): ?\d{3}|[(\[]?(?:(?i:tb[acd]|t\.b\.[acd]|fixme)|TODO|\?{2,})\.?[)\]]?)$`)
 
 // leftoverOptions matches an option that has swallowed the next one, or was cut within a bracket.
-var leftoverOptions = regexp.MustCompile(`\s[a-hA-H]\)\s|[(\[][^)\]]+$`)
+var leftoverOptions = lazyregexp.New(`\s[a-hA-H]\)\s|[(\[][^)\]]+$`)
 
 // severalThings matches an answer that names several things by itself, or is a statement such as "x = 2".
-var severalThings = regexp.MustCompile(`(?i)[,&+=]| (?:and|und|y|et) |と`)
+var severalThings = lazyregexp.New(`(?i)[,&+=]| (?:and|und|y|et) |と`)
 
 // statementSigns matches a line that has a formula or code.
-var statementSigns = regexp.MustCompile(`(?m)^.*(?:[=<>].*|&#?\w\w+|\+\+)$`)
+var statementSigns = lazyregexp.New(`(?m)^.*(?:[=<>].*|&#?\w\w+|\+\+)$`)
 
 // offersAlternatives matches a task that names its answer on purpose, as in "Which is larger, Mars or Earth?"
-var offersAlternatives = regexp.MustCompile(`(?i)\s(or|oder|o|ou|أم|أو)\s|どちら|どっち`)
+var offersAlternatives = lazyregexp.New(`(?i)\s(or|oder|o|ou|أم|أو)\s|どちら|どっち`)
 
 const (
 	// minShownAnswer is the number of bytes below which an answer, such as "8" or "no", is in a task by coincidence.
@@ -95,7 +95,7 @@ func countAsked(task string) (n int, isSelection bool) {
 	if !slices.ContainsFunc(decode.Words(task), hasCount) && !strings.Contains(task, "つ") {
 		return 0, false
 	}
-	m := asksForSeveral().FindStringSubmatch(task)
+	m := asksForSeveral.FindStringSubmatch(task)
 	if m == nil {
 		return 0, false
 	}
@@ -110,7 +110,7 @@ func answersNeeded(task string, answers []string) int {
 
 	task = decode.Truncate(task, maxSearchedTask)
 	n, _ := countAsked(task)
-	if m := asksForAll().FindStringSubmatch(task); n == 0 && m != nil && m[1] != "" {
+	if m := asksForAll.FindStringSubmatch(task); n == 0 && m != nil && m[1] != "" {
 		return len(answers)
 	}
 	if n == 0 || n > len(answers) || countsNoThings.MatchString(task) {
@@ -136,7 +136,7 @@ func (c *Clue) needsTooLittle() bool {
 
 	n, isSelection := countAsked(c.source.task)
 	if n == 0 {
-		return hasAlternatives && asksForAll().MatchString(c.source.task)
+		return hasAlternatives && asksForAll.MatchString(c.source.task)
 	}
 	return hasAlternatives || (isSelection && isTyped) || (right > 1 && right != n)
 }
@@ -165,7 +165,7 @@ func (c *Clue) suspicion(h habits) string {
 	// Semicolons within "x = 1; y = 2" or a line of code divide no alternatives.
 	isStatements := len(statementSigns.FindAllString(strings.Join(answers, "\n"), 2)) > 1
 	switch {
-	case labelInTask().MatchString(task), answerBetweenQuestions.MatchString(task):
+	case labelInTask.MatchString(task), answerBetweenQuestions.MatchString(task):
 		return document.ReviewAnswerShown
 	case c.row != nil && lostPicture.MatchString(task):
 		return document.ReviewUnclear

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/pairing"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
@@ -37,7 +37,7 @@ func AddOther(r *rest.ImportRow, meaning schema.Meaning, value string) {
 }
 
 // StartsWithRows matches a JSON object that has rows, and not GeoJSON or a hunt.
-var StartsWithRows = regexp.MustCompile(`^\s*\{\s*(?:"(?:title|intro)"\s*:\s*"(?:[^"\\]|\\.)*"\s*,\s*)*"rows"\s*:`)
+var StartsWithRows = lazyregexp.New(`^\s*\{\s*(?:"(?:title|intro)"\s*:\s*"(?:[^"\\]|\\.)*"\s*,\s*)*"rows"\s*:`)
 
 // ConvertRows converts the rows of an earlier result, as the organizer has corrected them.
 func (b *Builder) ConvertRows(text string) error {

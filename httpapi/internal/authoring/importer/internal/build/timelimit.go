@@ -1,18 +1,18 @@
 package build
 
 import (
-	"regexp"
 	"time"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
 )
 
 var (
-	secondsPattern = regexp.MustCompile(`(?i)^(\d{1,4})(?:\.0+)? ?(?:s|se[ckg]\pL*\.?|秒)?$`)
+	secondsPattern = lazyregexp.New(`(?i)^(\d{1,4})(?:\.0+)? ?(?:s|se[ckg]\pL*\.?|秒)?$`)
 	// underAnHour matches a duration such as 0:01:30. With more hours, it may be a time of day.
-	underAnHour = regexp.MustCompile(`^0?0:([0-5]\d):([0-5]\d)$`)
+	underAnHour = lazyregexp.New(`^0?0:([0-5]\d):([0-5]\d)$`)
 )
 
 // Seconds reads the time limit of a question, such as "20", "20 sec" or "0:00:20". It returns 0 for anything else.

@@ -1,10 +1,9 @@
 package build
 
 import (
-	"regexp"
 	"strings"
-	"sync"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 )
 
@@ -59,11 +58,11 @@ var truthWords = [][]string{
 }
 
 // AsksForExplanation matches a task that teams answer in their own words.
-var AsksForExplanation = regexp.MustCompile(`(?im)(?:^|[.?] )¿?(?:explain|describe|discuss|compare|justify|` +
+var AsksForExplanation = lazyregexp.New(`(?im)(?:^|[.?] )¿?(?:explain|describe|discuss|compare|justify|` +
 	`erkläre|beschreibe|begründe|erläutere|explica|justifica|explique|décri[sv]|justifie)(?:n|e?z)?[ ,]|説明し|اشرح`)
 
 // AsksWhy matches a question whose answer may be a word or an explanation.
-var AsksWhy = regexp.MustCompile(`(?i)^¿?(?:why|warum|wieso|por qué|pourquoi|لماذا) |なぜ`)
+var AsksWhy = lazyregexp.New(`(?i)^¿?(?:why|warum|wieso|por qué|pourquoi|لماذا) |なぜ`)
 
 // AnswerLabel is a pattern for the word before an answer. It has many languages, because a label that is missed shows
 // the answer to the players.
@@ -76,19 +75,15 @@ const AnswerLabel = `(?:(?:the )?(?:correct |right )?answer|ans|correct(?: optio
 	`(?:ال)?[إا]جابة(?: الصحيحة)?|(?:ال)?جواب(?: الصحيح)?|الحل)`
 
 // labelInTask matches a task that goes on with its answer.
-var labelInTask = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)[.?!(\n]\s*` + AnswerLabel + `\s*[:：]\s*[\pL\pN]`)
-})
+var labelInTask = lazyregexp.New(`(?i)[.?!(\n]\s*` + AnswerLabel + `\s*[:：]\s*[\pL\pN]`)
 
 // PointsWord is a pattern for the word after a number of points.
 const PointsWord = `(?:points?|pts?|marks?|punkte?|pkt|puntos?|ptos?|punti|pontos?|punten|点|ポイント|نقاط|نقطة)`
 
 // pointsRemark captures a remark on points, such as "(1 mark for each name)" or "(half a point)". After the last
 // sentence of a task, the word may be shortened or missing, as in "(0,5 P.)", "[2.5]" and "($200)".
-var pointsRemark = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?im)[(\[]([^()]*(?:\d|½|half(?: a)?) ?` + PointsWord + `(?:[^\pL()\]][^()\]]*)?)[)\]]|` +
-		`[.?!]\s*[(\[]((?:\d[.,]5|\d?½) ?\pL{0,2}\.?|\p{Sc}[\d.,]+)[)\]]$`)
-})
+var pointsRemark = lazyregexp.New(`(?im)[(\[]([^()]*(?:\d|½|half(?: a)?) ?` + PointsWord + `(?:[^\pL()\]][^()\]]*)?)[)\]]|` +
+	`[.?!]\s*[(\[]((?:\d[.,]5|\d?½) ?\pL{0,2}\.?|\p{Sc}[\d.,]+)[)\]]$`)
 
 // counts has the words for the numbers from 2.
 var counts = []string{
@@ -109,26 +104,24 @@ var countOf = func() map[string]int {
 
 // asksForSeveral matches a task such as "Name two colors" or "Which three countries". It captures the verb of a task
 // that leaves the selection to the players, and the count.
-var asksForSeveral = sync.OnceValue(func() *regexp.Regexp {
+var asksForSeveral = func() *lazyregexp.Regexp {
 	count := `(` + strings.ReplaceAll(strings.Join(counts, " "), " ", "|") + `)`
-	return regexp.MustCompile(`(?i)(?:^|\PL)(?:(name|list|give|state|identify|mention|write(?: down)?|` +
+	return lazyregexp.New(`(?i)(?:^|\PL)(?:(name|list|give|state|identify|mention|write(?: down)?|` +
 		`nenne|nennt|nennen sie|nombra|menciona|cita|escribe|cite[sz]?|nomme[sz]?|donne[sz]?)|` +
 		`which|what|are|choose|select|pick|tick|welche|wähle|cuáles|son|elige|quel(?:le)?s|sont|choisis(?:sez)?) ` +
 		`(?:(?:any|the|all|at least|me|die|mindestens|l[aeo]s) )*` + count + `(?: \pL|[.:]?(?:\)|$)|[.:] )|` +
 		count + `つ(?:答え|挙げ|書|選)`)
-})
+}()
 
 // countsNoThings matches a number that is not the count of what is asked for, as in "the 2 wheeled vehicle".
-var countsNoThings = regexp.MustCompile(`(?i)(?:\d|two|three|four|five|six|seven|eight|nine) ` +
+var countsNoThings = lazyregexp.New(`(?i)(?:\d|two|three|four|five|six|seven|eight|nine) ` +
 	`(?:\pL+ed|letter|digit|word|syllable|dimensional|point|times?|plus|minus|in|as|to|of the letters)\b`)
 
 // asksForAll matches a task that wants every right option or answer. It captures the verb of one that is typed.
-var asksForAll = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)\b(?:(name|list|nenne|nombra|cite[sz]?)|select|choose|tick|check|mark|pick|wähle|` +
-		`kreuze|markiere|selecciona|marca|elige|coche[sz]?|sélectionne[sz]?)(?:n sie)? ` +
-		`(?:all|every|alle|tod[ao]s|tous|toutes)\b|that apply|(?:multiple|more than one) (?:correct )?answer|` +
-		`mehrfachauswahl|mehrere antworten|varias respuestas|plusieurs réponses|(?:すべて|全て)選`)
-})
+var asksForAll = lazyregexp.New(`(?i)\b(?:(name|list|nenne|nombra|cite[sz]?)|select|choose|tick|check|mark|pick|wähle|` +
+	`kreuze|markiere|selecciona|marca|elige|coche[sz]?|sélectionne[sz]?)(?:n sie)? ` +
+	`(?:all|every|alle|tod[ao]s|tous|toutes)\b|that apply|(?:multiple|more than one) (?:correct )?answer|` +
+	`mehrfachauswahl|mehrere antworten|varias respuestas|plusieurs réponses|(?:すべて|全て)選`)
 
 // asksInPlural matches a question such as "Which of these are mammals?"
-var asksInPlural = regexp.MustCompile(`(?i)\b(?:which\b.* are|welche\b.* sind|cuáles|(?:les)?quel(?:le)?s)\b`)
+var asksInPlural = lazyregexp.New(`(?i)\b(?:which\b.* are|welche\b.* sind|cuáles|(?:les)?quel(?:le)?s)\b`)

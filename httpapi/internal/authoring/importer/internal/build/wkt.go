@@ -1,18 +1,18 @@
 package build
 
 import (
-	"regexp"
 	"strings"
 
 	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // The parts of well-known text (OGC Simple Features), in upper case. Collections need no pattern, because their
 // members are found anyway. The only letter inside a geometry is the E of an exponent.
 var (
-	wktGeometry = regexp.MustCompile(`(POINT|POLYGON|LINESTRING)[ ZM]*(\([^A-DF-Z]*\))`)
-	wktPolygon  = regexp.MustCompile(`\(\s*\([^()]*\)(?:\s*,\s*\([^()]*\))*\s*\)`)
-	wktList     = regexp.MustCompile(`\(([^()]*)\)`)
+	wktGeometry = lazyregexp.New(`(POINT|POLYGON|LINESTRING)[ ZM]*(\([^A-DF-Z]*\))`)
+	wktPolygon  = lazyregexp.New(`\(\s*\([^()]*\)(?:\s*,\s*\([^()]*\))*\s*\)`)
+	wktList     = lazyregexp.New(`\(([^()]*)\)`)
 )
 
 // addWKT adds the geometries of a well-known text, and reports whether it has any.

@@ -2,13 +2,13 @@ package ctf
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
@@ -218,7 +218,7 @@ func prerequisites(n *decode.Node) (keys []string) {
 }
 
 // localImage matches an HTML image with a path, which a hunt can have only in Markdown's syntax.
-var localImage = regexp.MustCompile(`(?i)<img\s[^<>]*?\bsrc=["']([^"':<>]+)["'][^<>]*>`)
+var localImage = lazyregexp.New(`(?i)<img\s[^<>]*?\bsrc=["']([^"':<>]+)["'][^<>]*>`)
 
 // addChallenge attaches the files that a challenge's texts link to, and adds it.
 func addChallenge(b *build.Builder, c *build.Clue) {

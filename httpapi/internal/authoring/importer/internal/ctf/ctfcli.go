@@ -3,9 +3,9 @@ package ctf
 import (
 	"cmp"
 	"path"
-	"regexp"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/cluster/hunt/media/secrets"
 	"cairn/fsm"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
@@ -13,8 +13,8 @@ import (
 )
 
 var (
-	challengeName  = regexp.MustCompile(`(?m)^name *:`)
-	challengeField = regexp.MustCompile(`(?m)^(category|flags|value) *:`)
+	challengeName  = lazyregexp.New(`(?m)^name *:`)
+	challengeField = lazyregexp.New(`(?m)^(category|flags|value) *:`)
 )
 
 // LooksLikeChallenge reports whether a text has the fields of a challenge.yml.

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 	"cairn/fsm/message"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
@@ -203,7 +203,7 @@ func decodeColumn(b *build.Builder, row *decode.Node, column string) bool {
 }
 
 // uploadLink matches a link or an image that refers to an upload, with the token that CTFd appends.
-var uploadLink = regexp.MustCompile(`(\]\(<?|src=["'])(https?://[^/\s]+)?/files/(\w+/[^\s"'()<>?]+)(?:\?token=[^\s"'()<>]*)?`)
+var uploadLink = lazyregexp.New(`(\]\(<?|src=["'])(https?://[^/\s]+)?/files/(\w+/[^\s"'()<>?]+)(?:\?token=[^\s"'()<>]*)?`)
 
 // uploadLinks makes links to uploads relative. It keeps those to other servers.
 func (b ctfdReader) uploadLinks(markdown string) string {

@@ -11,13 +11,14 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/message"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 )
 
 // pythonToken matches the next unit of a pattern of Python's re module.
-var pythonToken = regexp.MustCompile(`(?s)^(?:\\u[[:xdigit:]]{4}|\\U[[:xdigit:]]{8}|\\[0-7]{3}|\\.|\{\d*,\d*\}|\{\d+\}|.)`)
+var pythonToken = lazyregexp.New(`(?s)^(?:\\u[[:xdigit:]]{4}|\\U[[:xdigit:]]{8}|\\[0-7]{3}|\\.|\{\d*,\d*\}|\{\d+\}|.)`)
 
 // Python's classes cover all of Unicode, and RE2's only ASCII. These are the same sets in RE2.
 const (
@@ -35,7 +36,7 @@ var (
 		`\b`: `\x08`, "[": `\[`,
 	}
 
-	leadingZeros = regexp.MustCompile(`\b0+(\d)`)
+	leadingZeros = lazyregexp.New(`\b0+(\d)`)
 )
 
 // fromPython translates a pattern to RE2. asciiOnly lists the escapes that it could only keep, and

@@ -2,11 +2,11 @@ package ctf
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/internal/tables"
@@ -173,4 +173,4 @@ func decodeList(b *build.Builder, cell *decode.Node, hasOwnName bool) (err error
 }
 
 // unspacedBar matches the bar between two values, but not the pipe in a hint such as "strings x | grep y".
-var unspacedBar = regexp.MustCompile(`[^\s|]\|[^\s|]`)
+var unspacedBar = lazyregexp.New(`[^\s|]\|[^\s|]`)

@@ -3,9 +3,9 @@ package decode
 import (
 	"context"
 	"errors"
-	"regexp"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/cluster/hunt/plaintext"
 	"cairn/fsm"
 )
@@ -34,10 +34,10 @@ func NewReader(ctx context.Context) *Reader {
 }
 
 // xmlEncoding matches the declaration of an encoding in XML. Programs declare UTF-8 and UTF-16 whatever they write.
-var xmlEncoding = regexp.MustCompile(`^(?:\s*<\?xml[^>]{0,100}encoding=["']([^uU"'][\w.:-]+))?`)
+var xmlEncoding = lazyregexp.New(`^(?:\s*<\?xml[^>]{0,100}encoding=["']([^uU"'][\w.:-]+))?`)
 
 // garbage matches four characters in a row that are neither ASCII nor the punctuation that Western texts pile up.
-var garbage = regexp.MustCompile(`[^\x00-\x7f\xa0«»…–—•·]{4}`)
+var garbage = lazyregexp.New(`[^\x00-\x7f\xa0«»…–—•·]{4}`)
 
 // DecodeText converts a file to UTF-8, with a note if letters may have changed.
 func (rd *Reader) DecodeText(data []byte) string {

@@ -5,15 +5,16 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf16"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // references matches a run of character references, or a CDATA section, in which they are text. A section that is not
 // closed takes the rest of the text. Otherwise the search for its end would be repeated after every reference.
-var references = regexp.MustCompile(`(?s)<!\[CDATA\[.*?(?:\]\]>|$)|(?:&#(?:\d{1,8}|[xX][0-9a-fA-F]{1,8});)+`)
+var references = lazyregexp.New(`(?s)<!\[CDATA\[.*?(?:\]\]>|$)|(?:&#(?:\d{1,8}|[xX][0-9a-fA-F]{1,8});)+`)
 
 // repairXML removes the characters that XML forbids, and joins references to surrogate pairs.
 // Geocaching listings have both, and encoding/xml stops at the former even if it is not strict.

@@ -2,10 +2,10 @@ package geodata
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
 	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/message"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
@@ -14,7 +14,7 @@ import (
 )
 
 // wgs84 matches the names of the only coordinate system of RFC 7946. Older files may name another.
-var wgs84 = regexp.MustCompile(`(?i)(CRS:?84|\D4326)$`)
+var wgs84 = lazyregexp.New(`(?i)(CRS:?84|\D4326)$`)
 
 // ConvertGeoJSON converts a FeatureCollection, a Feature or a geometry (RFC 7946). Features become clues.
 func ConvertGeoJSON(b *build.Builder, text string) error {

@@ -3,10 +3,10 @@ package geodata
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/message"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
@@ -73,7 +73,7 @@ func (b gpxReader) read(root *decode.Node) {
 const maxNamelessStops = 30
 
 // nameless matches no name, or one that a converter has made up.
-var nameless = regexp.MustCompile(`^(?:RPT\d+)?$`)
+var nameless = lazyregexp.New(`^(?:RPT\d+)?$`)
 
 // isBend reports whether a point is no stop, but only shapes the line of a route with the given number of points.
 func isBend(point *decode.Node, length int) bool {

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"net/url"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 	"cairn/fsm/message"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
@@ -263,7 +263,7 @@ func addKML(p *build.Place, c *build.Clue, parent *decode.Node) {
 	}
 }
 
-var spacedComma = regexp.MustCompile(`\s*,\s*`)
+var spacedComma = lazyregexp.New(`\s*,\s*`)
 
 // kmlPositions splits "lon,lat[,altitude] ...". Google Earth tolerates spaces around the commas.
 func kmlPositions(c *build.Clue, geometry *decode.Node) (positions [][2]string) {

@@ -1,11 +1,11 @@
 package lists
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
@@ -13,27 +13,27 @@ import (
 
 // separatorStyles are the unmistakable ways to write an answer without a label: after a separator, after a question and
 // a dash, or as the result of a sum. Each captures the task and the answer.
-var separatorStyles = []*regexp.Regexp{
-	regexp.MustCompile(`(?s)^(.*\S)\s*(?:\t|\||->|=>|→)\s*([^\n]+)$`),
-	regexp.MustCompile(`(?s)^(.*\?) [–—=-] ([^\n?]+)$`),
-	regexp.MustCompile(`^(\PL*\d) ?= ?(-?[\d.,/]+)$`),
+var separatorStyles = []*lazyregexp.Regexp{
+	lazyregexp.New(`(?s)^(.*\S)\s*(?:\t|\||->|=>|→)\s*([^\n]+)$`),
+	lazyregexp.New(`(?s)^(.*\?) [–—=-] ([^\n?]+)$`),
+	lazyregexp.New(`^(\PL*\d) ?= ?(-?[\d.,/]+)$`),
 }
 
 // answerStyles are ordinary punctuation, and count only if most items of a list are written that way.
-var answerStyles = []*regexp.Regexp{
+var answerStyles = []*lazyregexp.Regexp{
 	truthStyle,
-	regexp.MustCompile(`(?s)^(.*[?？؟])\s*[(（\[]([^()\n]+)[)）\]]\.?$`),
-	regexp.MustCompile(`(?s)^(.*[?？؟]["”]?)(?:\s*[–—=:;,*]\s*|\s*- |\s+)([^\n?？؟]+)$`),
-	regexp.MustCompile(`(?s)^(.*\S)\s*[(（\[]([^()\n]+)[)）\]]\.?$`),
-	regexp.MustCompile(`(?s)^(.*\S) (?:[–—=]|--?) ([^\n?]+)$`),
-	regexp.MustCompile(`(?s)^(.*\S)\n((?:\S+ ){0,2}\S*[^\s.,!?？。])$`),
+	lazyregexp.New(`(?s)^(.*[?？؟])\s*[(（\[]([^()\n]+)[)）\]]\.?$`),
+	lazyregexp.New(`(?s)^(.*[?？؟]["”]?)(?:\s*[–—=:;,*]\s*|\s*- |\s+)([^\n?？؟]+)$`),
+	lazyregexp.New(`(?s)^(.*\S)\s*[(（\[]([^()\n]+)[)）\]]\.?$`),
+	lazyregexp.New(`(?s)^(.*\S) (?:[–—=]|--?) ([^\n?]+)$`),
+	lazyregexp.New(`(?s)^(.*\S)\n((?:\S+ ){0,2}\S*[^\s.,!?？。])$`),
 }
 
 // afterTruth is what may follow "True" or "False", as in "False! They are mammals."
 const afterTruth = `(?:\s*[.,!:(–—-][^\n]*)?`
 
 // truthStyle captures a statement, and the verdict that follows it.
-var truthStyle = regexp.MustCompile(`(?is)^(.*?(?:[.!] |\n))\s*(` + truthWord + afterTruth + `)$`)
+var truthStyle = lazyregexp.New(`(?is)^(.*?(?:[.!] |\n))\s*(` + truthWord + afterTruth + `)$`)
 
 // truthAnswer captures the verdict on a statement, without its explanation.
 var truthAnswer = pattern(`^(`, truthWord, `)`, afterTruth, `$`)
@@ -41,12 +41,12 @@ var truthAnswer = pattern(`^(`, truthWord, `)`, afterTruth, `$`)
 // isBrief reports whether the start of a text could be an answer. A verse may go on after its question mark.
 func isBrief(text string) bool {
 	first, _, _ := strings.Cut(text, ". ")
-	return wordCount(first) <= maxShortWords || truthAnswer().MatchString(text)
+	return wordCount(first) <= maxShortWords || truthAnswer.MatchString(text)
 }
 
 // withoutExplanation returns the start of an answer that goes on with its explanation, or else "".
 func withoutExplanation(answer string) string {
-	if m := truthAnswer().FindStringSubmatch(answer); m != nil {
+	if m := truthAnswer.FindStringSubmatch(answer); m != nil {
 		return m[1]
 	}
 	if m := explained.FindStringSubmatch(answer); m != nil {
@@ -56,7 +56,7 @@ func withoutExplanation(answer string) string {
 }
 
 // cutAnswer returns the task and the answer of an item in a style. Both are empty if it is not written in that style.
-func (it *listItem) cutAnswer(style *regexp.Regexp) (task, answer string) {
+func (it *listItem) cutAnswer(style *lazyregexp.Regexp) (task, answer string) {
 	text, searched := it.text(), it.text()
 	if style == separatorStyles[0] { // the bar in "S(3|4)" separates nothing
 		searched = decode.Mask(text)
@@ -67,7 +67,7 @@ func (it *listItem) cutAnswer(style *regexp.Regexp) (task, answer string) {
 	}
 
 	task, answer = strings.TrimSpace(text[m[2]:m[3]]), text[m[4]:m[5]]
-	if remark().MatchString(strings.Trim(answer, "()")) || len(decode.Words(answer)) == 0 {
+	if remark.MatchString(strings.Trim(answer, "()")) || len(decode.Words(answer)) == 0 {
 		return "", ""
 	}
 	return task, answer
@@ -75,13 +75,13 @@ func (it *listItem) cutAnswer(style *regexp.Regexp) (task, answer string) {
 
 // findAnswers moves the answers that have no label out of their tasks.
 func findAnswers(items []*listItem, making string) {
-	fits := func(style *regexp.Regexp) func(*listItem) bool {
+	fits := func(style *lazyregexp.Regexp) func(*listItem) bool {
 		return func(it *listItem) bool {
 			_, text := it.cutAnswer(style)
 			return text != "" && (isBrief(text) || making == build.Quiz)
 		}
 	}
-	take := func(it *listItem, style *regexp.Regexp) bool {
+	take := func(it *listItem, style *lazyregexp.Regexp) bool {
 		task, text := it.cutAnswer(style)
 		if text != "" {
 			it.setAnswer(text, it.task[len(it.task)-1])
@@ -98,7 +98,7 @@ func findAnswers(items []*listItem, making string) {
 		}
 	}
 	open := slices.DeleteFunc(slices.Clone(items), (*listItem).isAnswered)
-	usual := slices.MaxFunc(answerStyles, func(a, b *regexp.Regexp) int {
+	usual := slices.MaxFunc(answerStyles, func(a, b *lazyregexp.Regexp) int {
 		return countIf(open, fits(a)) - countIf(open, fits(b))
 	})
 	isUsual := most(open, fits(usual))
@@ -106,7 +106,7 @@ func findAnswers(items []*listItem, making string) {
 	// "Venus Mars Saturn" looks like a name, so it is suspicious only if most answers are as long.
 	mayBeOptions := most(open, func(it *listItem) bool {
 		_, text := it.cutAnswer(usual)
-		return strings.Count(text, " ") >= 2 && !placePhrase().MatchString(text) && withoutExplanation(text) == ""
+		return strings.Count(text, " ") >= 2 && !placePhrase.MatchString(text) && withoutExplanation(text) == ""
 	})
 
 	// A worksheet has the marks of each question in brackets, as in "Name the parts of a plant. (5)".
@@ -129,9 +129,9 @@ func findAnswers(items []*listItem, making string) {
 
 	for _, it := range open {
 		differs := answersAreBelow && !hasAnswerBelow(it)
-		own := slices.IndexFunc(answerStyles, func(style *regexp.Regexp) bool { return fits(style)(it) })
+		own := slices.IndexFunc(answerStyles, func(style *lazyregexp.Regexp) bool { return fits(style)(it) })
 		switch {
-		case len(it.task) > 1 && truthAnswer().MatchString(it.task[len(it.task)-1].text):
+		case len(it.task) > 1 && truthAnswer.MatchString(it.task[len(it.task)-1].text):
 			take(it, truthStyle)
 		case isUsual && take(it, usual):
 			// In "Fridge - I keep your milk cold", the answer comes first.
@@ -151,9 +151,9 @@ func findAnswers(items []*listItem, making string) {
 
 var (
 	// explained captures an answer that an explanation follows, as in "Mars. Its soil is red" and "42 km (26 miles)".
-	explained = regexp.MustCompile(`^(?:(.*?(?:\pL{4}|\d\d))[.!] \p{Lu}\S* \S+ .*|([^()]+) \([^()]+\)\.?)$`)
+	explained = lazyregexp.New(`^(?:(.*?(?:\pL{4}|\d\d))[.!] \p{Lu}\S* \S+ .*|([^()]+) \([^()]+\)\.?)$`)
 	// finalPeriod captures an answer without its Japanese quotes or the period of its sentence, but "U.S.A." has none.
-	finalPeriod = regexp.MustCompile(`^(?:([^.]+)[.。]|「(.*)」)$`)
+	finalPeriod = lazyregexp.New(`^(?:([^.]+)[.。]|「(.*)」)$`)
 )
 
 // chooseOptions gives the row its options and the right ones among them.
@@ -161,7 +161,7 @@ func (it *listItem) chooseOptions() {
 	r := &it.row
 	var right []int
 	for i, l := range it.options {
-		text := markedEnd().ReplaceAllString(l.text, "")
+		text := markedEnd.ReplaceAllString(l.text, "")
 		if text == "" || strings.Contains(text, "*") { // an asterisk may be the option, or a part of it
 			text = l.text
 		}
@@ -235,7 +235,7 @@ func (it *listItem) settleOptions() {
 
 	below := slices.IndexFunc(it.task, listLine.asks) + 1
 	isRight := func(l listLine) bool {
-		return strings.EqualFold(l.text, it.answer) || l.right || markedEnd().MatchString(l.text)
+		return strings.EqualFold(l.text, it.answer) || l.right || markedEnd.MatchString(l.text)
 	}
 	lines := it.task[below:]
 	if it.options == nil && below > 0 && len(lines) > 1 && (countIf(lines, isRight) == 1 || len(it.answer) == 1) {
@@ -252,14 +252,14 @@ var (
 		`\s*(?:[–—:=|\t]|\B,|,\s|\s-|\.{2,})\s*`, pointsNumber, ` ?`, build.PointsWord, `\.?$|`,
 		`^`, pointsNumber, ` ?`, build.PointsWord, `\s*[:–—\t-]`)
 	// finalNumber matches the points of a mission, where a number cannot be an answer.
-	finalNumber = regexp.MustCompile(`(?:\t| [(\[]| [-–|] )(\d{1,4})[)\]]?$`)
+	finalNumber = lazyregexp.New(`(?:\t| [(\[]| [-–|] )(\d{1,4})[)\]]?$`)
 	// finalPlace matches what may be a link to a map or a position, at the end of a line.
-	finalPlace = regexp.MustCompile(`(?:https?://|geo:)\S+$|\(?(?:\b[NS] ?)?-?\d+(?:[.,]\d{4}|°).*$`)
+	finalPlace = lazyregexp.New(`(?:https?://|geo:)\S+$|\(?(?:\b[NS] ?)?-?\d+(?:[.,]\d{4}|°).*$`)
 )
 
 // cutPoints returns a text without a remark such as "(2 marks)", and those points or "".
 func cutPoints(text string) (rest, points string) {
-	m := pointsInTask().FindStringSubmatch(text)
+	m := pointsInTask.FindStringSubmatch(text)
 	if m == nil {
 		return text, ""
 	}

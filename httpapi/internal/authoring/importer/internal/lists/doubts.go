@@ -2,11 +2,11 @@ package lists
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
@@ -18,23 +18,23 @@ import (
 
 var (
 	// leftoverOptions matches options or further items within a text.
-	leftoverOptions = regexp.MustCompile(`(?s)(?:^|\s)\(?(?:[aA][.):].*\s\(?[bB][.):]|1[.)] .*\s\(?2[.)] )|` +
+	leftoverOptions = lazyregexp.New(`(?s)(?:^|\s)\(?(?:[aA][.):].*\s\(?[bB][.):]|1[.)] .*\s\(?2[.)] )|` +
 		`(?:^|\n)A .*\sB |①`)
-	joinedItem     = regexp.MustCompile(`\):?\n|\n\d+ `)
-	leftoverNumber = regexp.MustCompile(`\s\d*[05]$`)
+	joinedItem     = lazyregexp.New(`\):?\n|\n\d+ `)
+	leftoverNumber = lazyregexp.New(`\s\d*[05]$`)
 	leftoverPoints = pattern(`\d\s*`, build.PointsWord, `(?:\PL|$)`)
 	// leftoverMarker captures the number in "3/ What" or "Clue # 3: What".
-	leftoverMarker = regexp.MustCompile(`^[^\pL\d]?(\d{1,3})[^\pL\d]+\pL|^\D{1,30}(\d{1,3})(?: ?[.:)–-]\s|\n)`)
+	leftoverMarker = lazyregexp.New(`^[^\pL\d]?(\d{1,3})[^\pL\d]+\pL|^\D{1,30}(\d{1,3})(?: ?[.:)–-]\s|\n)`)
 	// leftoverLabel matches a sentence such as "The answer is a drum."
 	leftoverLabel = pattern(`(?:^|[.?!\n])\PL*`, build.AnswerLabel, `(?:\PL|$)`)
 	// foreignNotation matches the syntax of a program's file, such as YAML, HTML or a table with another delimiter.
-	foreignNotation = regexp.MustCompile(`(?m)^[\w"-]+ ?[:=] ?["\[{]|[{}]$|^[<\\@^/|]|</|\S[|*;~#\x60]+[\pL\d]|::`)
+	foreignNotation = lazyregexp.New(`(?m)^[\w"-]+ ?[:=] ?["\[{]|[{}]$|^[<\\@^/|]|</|\S[|*;~#\x60]+[\pL\d]|::`)
 	// innerAnswer matches a few words that may be what a riddle asks for: in brackets, or before a colon or a dash.
-	innerAnswer = regexp.MustCompile(`[(\[]\pL+(?: \pL+)?[)\]]|^\pL+(?: \pL+){0,3} ?[:–—-] `)
+	innerAnswer = lazyregexp.New(`[(\[]\pL+(?: \pL+)?[)\]]|^\pL+(?: \pL+){0,3} ?[:–—-] `)
 	// finalPhrase matches a few words after the last sentence of a text.
-	finalPhrase = regexp.MustCompile(`[.!…] +\pL+(?: \pL+){0,2}$`)
+	finalPhrase = lazyregexp.New(`[.!…] +\pL+(?: \pL+){0,2}$`)
 	// severalAnswers matches an answer that may be alternatives or options, or may go on with an explanation.
-	severalAnswers = regexp.MustCompile(`(?i)\S(?:\s{2,}|\t|\n| (?:or|oder|ou|o|[–—-]) |: |[.!] \S+ )\S|^[:*^>#_<]|\?`)
+	severalAnswers = lazyregexp.New(`(?i)\S(?:\s{2,}|\t|\n| (?:or|oder|ou|o|[–—-]) |: |[.!] \S+ )\S|^[:*^>#_<]|\?`)
 )
 
 // checkItems marks the items that the layout does not explain, and reports whether it explains at least half of them.
@@ -76,18 +76,18 @@ func (it *listItem) checkNotation(making string) {
 	it.doubt(joinedItem.MatchString(task), document.ReviewUnclear)
 
 	if it.isBare() {
-		keepsPoints := leftoverPoints().MatchString(task) ||
+		keepsPoints := leftoverPoints.MatchString(task) ||
 			(making == build.Photos && leftoverNumber.MatchString(task))
 		it.doubt(keepsPoints, document.ReviewUnclear)
 
 		hasCaption := len(it.task) > 1 && it.first.text != "" && wordCount(it.first.text) < build.MaxPhraseWords
-		mayShow := hasCaption || innerAnswer.MatchString(task) || hidingRemark().MatchString(task) ||
-			leftoverLabel().MatchString(task)
+		mayShow := hasCaption || innerAnswer.MatchString(task) || hidingRemark.MatchString(task) ||
+			leftoverLabel.MatchString(task)
 		it.doubt(mayShow && making != build.Photos && making != build.Quiz, document.ReviewAnswerShown)
 	} else if it.options == nil && !it.hidden && !isOpen {
 		mayBeSeveral := severalAnswers.MatchString(it.answer) && withoutExplanation(it.answer) == ""
 		isSentence := wordCount(cmp.Or(withoutExplanation(it.answer), it.answer)) > maxShortWords &&
-			!placePhrase().MatchString(it.answer) && !build.AsksWhy.MatchString(task)
+			!placePhrase.MatchString(it.answer) && !build.AsksWhy.MatchString(task)
 		it.doubt(mayBeSeveral || isSentence || strings.Contains(task, "|"), document.ReviewGuessedAnswer)
 	}
 }

@@ -2,11 +2,11 @@ package lists
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
@@ -111,7 +111,7 @@ func itemStarts(all []listLine, making string) func(i int) bool {
 		if i == 0 || decode.IsQuestion(all[i].text) || making == build.Photos {
 			return false
 		}
-		return all[i-1].asks() || truthAnswer().MatchString(all[i].text) ||
+		return all[i-1].asks() || truthAnswer.MatchString(all[i].text) ||
 			(all[i].isShort() && !all[i-1].isShort() && wordCount(all[i].text) <= build.MaxPhraseWords)
 	}
 	pairs := 0
@@ -190,7 +190,7 @@ func (l listLine) namesGroup(next listLine) bool {
 // setHeading gives the item the round and the points that a heading states.
 func (it *listItem) setHeading(l listLine) {
 	it.heading = l
-	if m := pointsHeading().FindStringSubmatch(l.text); m != nil {
+	if m := pointsHeading.FindStringSubmatch(l.text); m != nil {
 		it.points = m[1]
 	} else if l.number > 0 {
 		var round string
@@ -260,7 +260,7 @@ func (it *listItem) addLabeled(l listLine) {
 }
 
 // entryNumber matches the number of an entry in a key, as in "1. Mars 2. Honey" and "1b, 2a".
-var entryNumber = regexp.MustCompile(`(?:^|[\s,;]+)(\d{1,3})(?:\.?\)|[.:]\s| ?[-–=] ?|[. ]?([a-hA-H])\b)`)
+var entryNumber = lazyregexp.New(`(?:^|[\s,;]+)(\d{1,3})(?:\.?\)|[.:]\s| ?[-–=] ?|[. ]?([a-hA-H])\b)`)
 
 // keyEntries returns the entries of a key in the text of a line.
 func keyEntries(l listLine, text string) (entries []listLine) {

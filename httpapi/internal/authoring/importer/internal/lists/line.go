@@ -1,12 +1,12 @@
 package lists
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
@@ -46,28 +46,28 @@ type listLine struct {
 var (
 	namedStart = pattern(`^#?`, itemWord, `\.? ?(?:(?:#|n[°º] ?)?([\d٠-٩０-９]{1,3})問?(?:\s*[.:：)–—-]+|\s|$)|`,
 		`(?:`, countingWord, `)? ?[:：])\s*|^(?:[FP]:|Q[.)]|#Q) `)
-	numberedStart = regexp.MustCompile(`^[(#]?(\d{1,3})(?:\\?\.?[)）]\s*|\\?(?:[.:-]|\.-)(?:\s+|$)|\t|[．、])|` +
+	numberedStart = lazyregexp.New(`^[(#]?(\d{1,3})(?:\\?\.?[)）]\s*|\\?(?:[.:-]|\.-)(?:\s+|$)|\t|[．、])|` +
 		`^(\d{1,3})(?:\.-?| ?[–-] ?)([\pL¿"“])`)
-	bulletStart = regexp.MustCompile(`^(?:[-*+–—]\s+(?:\[[ xX]\])?|\[[ xX*]?\]|[•●◦▪·☐□❏]|_{2,})\s*`)
-	optionStart = regexp.MustCompile(`^(?:[-•] |\* )?(?:\[[ xX]\] )?[*✓✔✅]? ?` +
+	bulletStart = lazyregexp.New(`^(?:[-*+–—]\s+(?:\[[ xX]\])?|\[[ xX*]?\]|[•●◦▪·☐□❏]|_{2,})\s*`)
+	optionStart = lazyregexp.New(`^(?:[-•] |\* )?(?:\[[ xX]\] )?[*✓✔✅]? ?` +
 		`[(\[]?([a-hA-H])(?:\.?[)\]）]\s*|(?:[.:]| -)\s+)`)
-	markedStart = regexp.MustCompile(`^(?:[-*] )?\[[xX*]\]|^\*\S|^[✓✔✅]`)
+	markedStart = lazyregexp.New(`^(?:[-*] )?\[[xX*]\]|^\*\S|^[✓✔✅]`)
 	markedEnd   = pattern(`\s*(?:[*✓✔✅]\x{fe0f}?|[(–-] ?(?:correct[ae]?|correct answer|richtig)\)?)$`)
-	bold        = regexp.MustCompile(`\B\*\*(\S(?:.*?\S)?)\*\*`) // but not in 2**3 + 3**2
-	inBrackets  = regexp.MustCompile(`^[(（]([^()]+)[)）]$`)
-	ruler       = regexp.MustCompile(`^(?:[-=_*~#—] ?){3,}$`)
+	bold        = lazyregexp.New(`\B\*\*(\S(?:.*?\S)?)\*\*`) // but not in 2**3 + 3**2
+	inBrackets  = lazyregexp.New(`^[(（]([^()]+)[)）]$`)
+	ruler       = lazyregexp.New(`^(?:[-=_*~#—] ?){3,}$`)
 
 	keyHeading  = pattern(`^(?:[\pL\d]+ ){0,3}(?:`, answersLabel, `|^key)\s*(?:[:：]\s*(.*))?$`)
 	labelInLine = pattern(`[.?!？。)"”…]()\s*[(\[–—-]?\s*(?:`, build.AnswerLabel, `|`, hintLabel, `)\s?[:：]|`,
 		`[\pL\d]()(?:\s{2,}| \()`, build.AnswerLabel, `\s?:|\?() A: `)
-	innerOption = regexp.MustCompile(`(?:^|\s)\*?\(?([a-hA-H])(?:\.?\)|\.\s)`)
+	innerOption = lazyregexp.New(`(?:^|\s)\*?\(?([a-hA-H])(?:\.?\)|\.\s)`)
 
 	// shortAnswerLabel matches "A:", unless that has turned out to be the first of several options.
-	shortAnswerLabel = regexp.MustCompile(`^(?:[AR]\d* ?[.:]\s|[AR]\d*:|a: |ج[\d٠-٩]*:|->|=>|[→=])\s*`)
+	shortAnswerLabel = lazyregexp.New(`^(?:[AR]\d* ?[.:]\s|[AR]\d*:|a: |ج[\d٠-٩]*:|->|=>|[→=])\s*`)
 
 	labels = []struct {
 		meaning schema.Meaning
-		start   func() *regexp.Regexp
+		start   *lazyregexp.Regexp
 	}{
 		{schema.Answer, label(build.AnswerLabel + `(?: ?\d+)?`)},
 		{schema.Hint, label(hintLabel)},
@@ -79,7 +79,7 @@ var (
 )
 
 // label returns the pattern for a word with a colon or a dash at the start of a line.
-func label(word string) func() *regexp.Regexp {
+func label(word string) *lazyregexp.Regexp {
 	return pattern(`^`, decoration, word, `(?:\.?\s*[:：=]-?|\s?[–—-]\s|\. |は| is: )\s*`)
 }
 
@@ -121,12 +121,12 @@ func splitLines(source []string) (lines []listLine, _ error) {
 
 // splitLine separates the options and the labels in a line such as "Sky? a) red b) blue. Answer: b".
 func splitLine(text string) (parts []string) {
-	if keyHeading().MatchString(text) {
+	if keyHeading.MatchString(text) {
 		return []string{text}
 	}
 
 	var labeled []string
-	if m := labelInLine().FindStringSubmatchIndex(text); m != nil && !hasOptionsAfter(text, m[1]) {
+	if m := labelInLine.FindStringSubmatchIndex(text); m != nil && !hasOptionsAfter(text, m[1]) {
 		at := max(m[2], m[4], m[6])
 		text, labeled = text[:at], []string{text[at:]}
 	}
@@ -160,12 +160,12 @@ func parseLine(text string) listLine {
 		l.role, l.text = headingLine, text
 	}
 
-	if m := namedStart().FindStringSubmatch(text); m != nil {
+	if m := namedStart.FindStringSubmatch(text); m != nil {
 		l.role, l.text, l.ordinal = namedLine, text[len(m[0]):], decode.Digits(m[1])
 		return l
 	}
 	for _, label := range labels {
-		if start := label.start().FindString(text); start != "" {
+		if start := label.start.FindString(text); start != "" {
 			l.role, l.meaning, l.text = labeledLine, label.meaning, text[len(start):]
 			if strings.ContainsAny(start, "([（【") {
 				l.text = strings.TrimRight(l.text, ")]）】")
@@ -180,7 +180,7 @@ func parseLine(text string) listLine {
 		l.role, l.text, l.ordinal = optionLine, text[len(m[0]):], schema.OrdinalOf(strings.ToLower(m[1]))
 	} else if start := bulletStart.FindString(text); start != "" {
 		l.role, l.text = bulletLine, text[len(start):]
-	} else if m := keyHeading().FindStringSubmatch(text); m != nil {
+	} else if m := keyHeading.FindStringSubmatch(text); m != nil {
 		l.role, l.text = keyLine, m[1]
 	} else if m := inBrackets.FindStringSubmatch(text); m != nil && !isRemark(m[1]) {
 		l.role, l.meaning, l.text = labeledLine, schema.Answer, m[1]
@@ -188,7 +188,7 @@ func parseLine(text string) listLine {
 		l.role, l.meaning = labeledLine, schema.Position
 	} else if decode.IsQuestion(text) && l.role == headingLine {
 		l.role = plainLine
-	} else if !decode.IsQuestion(text) && (roundHeading().MatchString(text) || pointsHeading().MatchString(text)) {
+	} else if !decode.IsQuestion(text) && (roundHeading.MatchString(text) || pointsHeading.MatchString(text)) {
 		l.role = headingLine
 	}
 	return l
@@ -196,7 +196,7 @@ func parseLine(text string) listLine {
 
 // isRemark reports whether a text in parentheses is no answer, as "5 letters" and "2 marks" are.
 func isRemark(text string) bool {
-	return remark().MatchString(text) || pointsHeading().MatchString(text)
+	return remark.MatchString(text) || pointsHeading.MatchString(text)
 }
 
 // findShortLabels decides whether "A:" or "A." is an answer. It is an option if "B" is the next letter.
@@ -278,7 +278,7 @@ func WithoutMarker(text string) string {
 // HasAnswerLines reports whether several of the first lines of a text begin with a label such as "ANSWER:".
 func HasAnswerLines(text string) bool {
 	lines := strings.Split(text[:min(len(text), 8<<10)], "\n")
-	return countIf(lines, labels[0].start().MatchString) > 1
+	return countIf(lines, labels[0].start.MatchString) > 1
 }
 
 // wordCount counts the words of a text. Japanese has no blanks, so its bytes are counted.

@@ -1,11 +1,11 @@
 package lists
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
@@ -34,7 +34,7 @@ const (
 var errManyLines = fsm.Errorf(fsm.TooLarge, "the list has more than %d lines; split it", MaxListLines)
 
 // giftAnswers matches the answers of a question in Moodle's GIFT, such as "{=Jupiter ~Mars}" and "{T}", or its title.
-var giftAnswers = regexp.MustCompile(`(?m)^::.+::|^\$CATEGORY:|\{\s*(?:\d:\w+:)?[=~][^{}]*\}|` +
+var giftAnswers = lazyregexp.New(`(?m)^::.+::|^\$CATEGORY:|\{\s*(?:\d:\w+:)?[=~][^{}]*\}|` +
 	`(?:^|[\s.?])\{(?:T|F|TRUE|FALSE|#\d[^{}]*)\}`)
 
 // IsGIFT reports whether a text is in Moodle's GIFT. As a list, its tasks would show their answers.
@@ -98,7 +98,7 @@ func Convert(b *build.Builder, text string) error {
 
 	// "Under the bed" is no answer to type, but the place of the next sheet.
 	hidingPlaces := making != build.Quiz && most(items, func(it *listItem) bool {
-		return placePhrase().MatchString(it.answer)
+		return placePhrase.MatchString(it.answer)
 	})
 	for _, it := range items {
 		it.hidden = it.hidden || hidingPlaces
@@ -117,9 +117,9 @@ func cutTitle(b *build.Builder, lines []listLine) []listLine {
 	hasRounds := strings.HasPrefix(l.whole, "##") && slices.ContainsFunc(lines[1:], func(other listLine) bool {
 		return other.role == headingLine && strings.Index(other.whole, " ") == strings.Index(l.whole, " ")
 	})
-	isHeading := l.role == headingLine && l.whole != l.text && !hasRounds && !roundHeading().MatchString(l.text)
+	isHeading := l.role == headingLine && l.whole != l.text && !hasRounds && !roundHeading.MatchString(l.text)
 	standsApart := slices.Contains([]role{namedLine, numberedLine, bulletLine, headingLine}, next.role) ||
-		(next.role == plainLine && (titleWords().MatchString(l.text) || (next.afterBlank && next.asks())))
+		(next.role == plainLine && (titleWords.MatchString(l.text) || (next.afterBlank && next.asks())))
 	for i := 2; i < len(lines) && next.ordinal == 1 && !next.afterBlank; i++ { // it may name the first round
 		standsApart = standsApart && !lines[i-1].namesGroup(lines[i])
 	}

@@ -1,9 +1,9 @@
 package lists
 
 import (
-	"regexp"
 	"strings"
-	"sync"
+
+	"cairn/cluster/hunt/lazyregexp"
 )
 
 // The words by which a list is understood, as parts of patterns that ignore case. They cover the languages of the
@@ -31,10 +31,9 @@ const (
 	decoration = `(?:[\p{So}\x{fe0f}→⇒>•*–—-]\s*)*[(（\[【]?\s*`
 )
 
-// pattern returns the concatenation of parts, which ignores case. It is compiled at its first use: these patterns are
-// large, and every command and every worker process would otherwise pay for them when it starts.
-func pattern(parts ...string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)` + strings.Join(parts, "")) })
+// pattern returns the concatenation of parts, which ignores case.
+func pattern(parts ...string) *lazyregexp.Regexp {
+	return lazyregexp.New(`(?i)` + strings.Join(parts, ""))
 }
 
 var (

@@ -2,10 +2,10 @@ package tables
 
 import (
 	"html"
-	"regexp"
 	"slices"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
@@ -24,20 +24,20 @@ const (
 
 var (
 	// tagOrEntity matches what is replaced in a cell of HTML.
-	tagOrEntity = regexp.MustCompile(`(?i)</?` + textElements + attributes + `>|` + entity)
+	tagOrEntity = lazyregexp.New(`(?i)</?` + textElements + attributes + `>|` + entity)
 	// StartsWithTag tells a table whose first cell is HTML from XML.
-	StartsWithTag = regexp.MustCompile(`(?i)^<` + textElements + attributes + `>.*\t`)
+	StartsWithTag = lazyregexp.New(`(?i)^<` + textElements + attributes + `>.*\t`)
 	// WrittenByProgram matches the HTML that is no coincidence: an end tag, a line break, a picture or an entity.
-	WrittenByProgram = regexp.MustCompile(`(?i)</` + textElements + `>|<(?:br|img)` + attributes + `>|` +
+	WrittenByProgram = lazyregexp.New(`(?i)</` + textElements + `>|<(?:br|img)` + attributes + `>|` +
 		`&(?:amp|quot|apos|lt|gt|nbsp|[lr][sd]quo|[a-z](?:acute|grave|uml|tilde)|#\d{2,6}|#x[\da-f]{2,5});`)
 	// aboutHTML matches a text whose tags may be its subject, but not a link to index.html.
-	aboutHTML = regexp.MustCompile(`(?i)(?:^|[^./\w])(?:html|xml|css)\d?\b|\b(?:tags?|elements?|balises?) +<|> *-?tag`)
+	aboutHTML = lazyregexp.New(`(?i)(?:^|[^./\w])(?:html|xml|css)\d?\b|\b(?:tags?|elements?|balises?) +<|> *-?tag`)
 
 	// tagAsWord matches a tag that stands in a sentence as a word does, as in "What does <br> do?"
-	tagAsWord = regexp.MustCompile(`(?i)(?:^|[\pL\pN,] |["'“„‘«(\x60])</?` + textElements + ` ?/?>` +
+	tagAsWord = lazyregexp.New(`(?i)(?:^|[\pL\pN,] |["'“„‘«(\x60])</?` + textElements + ` ?/?>` +
 		`(?:$|[ ?,.:"'“”’»)\x60])`)
 
-	elementName = regexp.MustCompile(`\w+`)
+	elementName = lazyregexp.New(`\w+`)
 )
 
 // hasHTML reports whether a program has written the cells as HTML. In a quiz on HTML, the tags are what is asked.

@@ -1,11 +1,11 @@
 package tables
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
@@ -350,7 +350,7 @@ func (d *Layout) readAsQuiz(options []int, key int) {
 }
 
 // indexName matches a name that speaks of an index, or is that of a variable, such as correctAnswer.
-var indexName = regexp.MustCompile(`(?i:index|idx|indice)|\(0|^[a-z]+[A-Z]`)
+var indexName = lazyregexp.New(`(?i:index|idx|indice)|\(0|^[a-z]+[A-Z]`)
 
 // areDistractors reports whether the options are only the wrong ones: no answer resembles an option or a position.
 func (d *Layout) areDistractors(options []int, key int) bool {

@@ -2,12 +2,12 @@ package tables
 
 import (
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/message"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
@@ -58,7 +58,7 @@ func (d *Layout) separatorsIn(rows []Row) (found []string) {
 }
 
 // threePlaces matches an amount such as "1.000", which may have thousands or decimal places.
-var threePlaces = regexp.MustCompile(`^\d{1,3}[.,]\d{3}$`)
+var threePlaces = lazyregexp.New(`^\d{1,3}[.,]\d{3}$`)
 
 // clarifyDecimals gives points and prices a fourth decimal place, so that they are not read as thousands, if one such
 // as "0.500" shows that the table writes three.
@@ -163,7 +163,7 @@ func (d *Layout) KeepsBack(r Row) bool {
 }
 
 // StartsWithJSON matches a cell in which a program has written objects, as CTFd does for flags and hints.
-var StartsWithJSON = regexp.MustCompile(`^(?:\[\s*)?\{\s*["']\w+["']\s*:`)
+var StartsWithJSON = lazyregexp.New(`^(?:\[\s*)?\{\s*["']\w+["']\s*:`)
 
 // isShifted reports whether a delimiter in a text, as in "In Rome, who ruled?" without quotes, may have split a cell at
 // or before the last column that matters.
@@ -183,7 +183,7 @@ func (d *Layout) isShifted(r Row, last int) bool {
 // namesRound reports whether a text is a heading such as "Round 2" or "Runde 2: Musik".
 func namesRound(text string) bool {
 	w := decode.Words(decode.Truncate(text, schema.MaxHeader))
-	return len(w) > 1 && schema.HeaderMeanings[w[0]] == schema.Round && decode.HasDigit(w[1]) && !isAsking(text)
+	return len(w) > 1 && schema.HeaderMeanings()[w[0]] == schema.Round && decode.HasDigit(w[1]) && !isAsking(text)
 }
 
 // rowNode returns a node with a child for each column. Their number was limited by table.add.

@@ -1,12 +1,12 @@
 package tables
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm/message"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
@@ -177,9 +177,9 @@ func cutQuoted(text, quote string) (content, rest string, found bool) {
 
 var (
 	// ExcelDelimiter matches the first line with which a file declares its delimiter to Excel.
-	ExcelDelimiter = regexp.MustCompile(`^"?(?i:sep)=([^\n"])"?[\t,;]*\n`)
+	ExcelDelimiter = lazyregexp.New(`^"?(?i:sep)=([^\n"])"?[\t,;]*\n`)
 	// AnkiSetting matches one of the lines with which Anki begins an export, such as "#separator:tab".
-	AnkiSetting = regexp.MustCompile(`^#(separator|html|tags|deck|notetype|\w+ column|if matches):(.*)\n`)
+	AnkiSetting = lazyregexp.New(`^#(separator|html|tags|deck|notetype|\w+ column|if matches):(.*)\n`)
 
 	ankiDelimiters = map[string]string{"tab": "\t", "comma": ",", "semicolon": ";", "pipe": "|", "colon": ":"}
 )

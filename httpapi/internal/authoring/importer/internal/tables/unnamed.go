@@ -1,10 +1,10 @@
 package tables
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/httpapi/internal/authoring/importer/internal/build"
 	"cairn/httpapi/internal/authoring/importer/internal/decode"
 	"cairn/httpapi/internal/authoring/importer/schema"
@@ -19,7 +19,7 @@ const minEvidence = 3
 func asks(c Content) bool { return c.Share(isAsking) > 0.5 }
 
 // calculation matches a task such as "15+15" or "3 x 4 =".
-var calculation = regexp.MustCompile(`^[\d ().,]+(?:[-−+*×x/÷:][\d ().,]+)+(?:= ?)?$`)
+var calculation = lazyregexp.New(`^[\d ().,]+(?:[-−+*×x/÷:][\d ().,]+)+(?:= ?)?$`)
 
 // areCalculations reports whether all cells are calculations, and not dates, times, ranges or sizes.
 func areCalculations(c Content) bool {
@@ -88,7 +88,7 @@ func (d *Layout) leaveOutExtras() {
 
 // namesAnswers reports whether a word of a column's name is about answers, as in "Second answer".
 func namesAnswers(word string) bool {
-	m := schema.HeaderMeanings[word]
+	m := schema.HeaderMeanings()[word]
 	return m == schema.SomeAnswer || m == schema.Option || m == schema.WrongOption || m == schema.CorrectMark
 }
 
