@@ -7,7 +7,7 @@
 //   - -o json prints the body of the REST response, with pages merged.
 //   - A flag overrides its CAIRN_ variable, which overrides the --config file.
 //   - The exit code identifies the kind of failure.
-//   - Color, progress bars and redrawing are used only on a terminal.
+//   - Color, progress and redrawing are used only on a terminal. No command stays silent there; see term.StatusLine.
 //   - No control character of any data reaches a terminal; see term.Guard.
 //   - A printed command quotes its arguments with shell.Quote.
 //   - A change of recorded results is shown first, and needs an answer on a terminal or --yes.
@@ -102,10 +102,16 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 		return c.runDesktop(ctx, args)
 	}
 
+	status := term.NewStatusLine(term.NewScreen(c.cfg.Stderr, c.cfg.Getenv))
+	stdin := command.Interruptible(ctx, c.cfg.Stdin)
+	if term.IsTerminal(c.cfg.Stdin) {
+		stdin = status.Input(stdin)
+	}
 	a := &command.App{
-		Stdin:    command.Interruptible(ctx, c.cfg.Stdin),
-		Stdout:   term.Guard(c.cfg.Stdout),
-		Stderr:   term.Guard(c.cfg.Stderr),
+		Stdin:    stdin,
+		Stdout:   term.Guard(status.Output(c.cfg.Stdout)),
+		Stderr:   term.Guard(status.Output(c.cfg.Stderr)),
+		Status:   status,
 		Getenv:   c.cfg.Getenv,
 		Args:     args,
 		Version:  c.cfg.Version,
@@ -118,10 +124,12 @@ func (c *CLI) Run(ctx context.Context, args []string) int {
 	root := c.root(a)
 	if cmd, _, err := root.Find(args); err != nil || !runsNode(cmd) {
 		c.setReload(nil)
+		ctx = status.Start(ctx) // a node has its log instead
 	}
 	entered := watchEntry(root)
 	root.SetArgs(command.ProtectLastArgument(root, args))
 	cmd, err := root.ExecuteContextC(ctx)
+	status.Stop()
 	if err == nil {
 		return command.ExitOK
 	}

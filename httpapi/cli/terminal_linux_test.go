@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -36,14 +38,14 @@ func runWith(t *testing.T, out io.Writer, args ...string) {
 	}
 }
 
-// runOnTerminal returns what a command sends to a pseudoterminal.
-func runOnTerminal(t *testing.T, args ...string) string {
+// startOnTerminal starts a command on a pseudoterminal. Reading its output ends with an error once the command has.
+func startOnTerminal(t *testing.T, args ...string) io.Reader {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Skipf("SKIPPED: no pseudoterminals: %v", err)
 	}
-	defer master.Close()
+	t.Cleanup(func() { master.Close() })
 	n, err := unix.IoctlGetInt(int(master.Fd()), unix.TIOCGPTN)
 	if err = errors.Join(err, unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0)); err != nil {
 		t.Fatal(err)
@@ -57,8 +59,45 @@ func runOnTerminal(t *testing.T, args ...string) string {
 		defer terminal.Close()
 		runWith(t, terminal, args...)
 	}()
-	shown, _ := io.ReadAll(master) // it ends with an error once the terminal is closed
-	return strings.ReplaceAll(string(shown), "\r", "")
+	return master
+}
+
+// statusLines matches the progress of a command that has been slow, and its removal.
+var statusLines = regexp.MustCompile(`(\r\x1b\[K(Working|Exporting)[ -~]*)+\r\x1b\[K`)
+
+// runOnTerminal returns what a command sends to a pseudoterminal, without its progress.
+func runOnTerminal(t *testing.T, args ...string) string {
+	t.Helper()
+	shown, _ := io.ReadAll(startOnTerminal(t, args...))
+	return strings.ReplaceAll(statusLines.ReplaceAllString(string(shown), ""), "\r", "")
+}
+
+// TestSlowCommandsShowProgress runs commands against a node that responds only once the terminal shows progress.
+func TestSlowCommandsShowProgress(t *testing.T) {
+	for _, line := range []string{"hunt reset a --yes", "hunt submissions a", "hunt list -o json", "api listHunts"} {
+		t.Run(line, func(t *testing.T) {
+			t.Parallel()
+			progressShown := make(chan struct{})
+			node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				<-progressShown
+				w.Header().Set("Content-Type", "application/json")
+				io.WriteString(w, "{}")
+			}))
+			defer node.Close()
+
+			terminal := bufio.NewReader(startOnTerminal(t, append(strings.Fields(line), "--addr", node.URL)...))
+			first, err := terminal.ReadString('.')
+			close(progressShown)
+			rest, _ := io.ReadAll(terminal)
+			if err != nil || first != "\r\x1b[KWorking ." {
+				t.Errorf("the terminal got %q and then %q", first, rest)
+			}
+
+			if left := statusLines.ReplaceAllString(first+string(rest), ""); strings.Contains(left, "Working") {
+				t.Errorf("the progress was not removed: %q", left)
+			}
+		})
+	}
 }
 
 func TestControlCharactersReachNoTerminal(t *testing.T) {

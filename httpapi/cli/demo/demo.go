@@ -241,6 +241,7 @@ func (d *demo) run(ctx context.Context) error {
 	if playing.Err() == nil && visitorCanPlay {
 		fmt.Fprintln(d.Stderr, "\nThe sample hunt stays open until you press Ctrl-C.")
 		d.site.printMainLinks(d.App, d.sample, d.cluster)
+		d.StatusLine().Stop()
 		<-playing.Done()
 	}
 	return nil

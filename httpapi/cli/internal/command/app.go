@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"strings"
 
+	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/server"
 
 	"github.com/spf13/cobra"
@@ -24,6 +25,9 @@ type App struct {
 	Args     []string // the command line, without the program's name
 	Version  string
 	Examples fs.FS // a directory for each example hunt
+
+	// Status is the status line that makes room for Stdin, Stdout and Stderr. It may be nil; see StatusLine.
+	Status *term.StatusLine
 
 	// Interactive means that Stdin and Stderr are a terminal, so that a user can see a question and answer it.
 	Interactive bool

@@ -51,8 +51,11 @@ func (a *App) Print(body any, text func(*term.Page)) error {
 	return p.Flush()
 }
 
-// StatusLine returns a new status line on stderr.
+// StatusLine returns the status line on stderr.
 func (a *App) StatusLine() *term.StatusLine {
+	if a.Status != nil {
+		return a.Status
+	}
 	return term.NewStatusLine(term.NewScreen(a.Stderr, a.Getenv))
 }
 
@@ -74,6 +77,7 @@ func (a *App) Show(ctx context.Context, watch bool, get func(context.Context) (V
 func (a *App) watch(ctx context.Context, out *term.Screen, v View, get func(context.Context) (View, error)) error {
 	ticker := time.NewTicker(watchEvery)
 	defer ticker.Stop()
+	a.StatusLine().Stop()
 	a.redraws = out.TTY && a.output != "json"
 
 	lines := 0    // that the next redraw overwrites

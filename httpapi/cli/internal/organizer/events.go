@@ -55,6 +55,9 @@ events) and scores_changed (the list of teams, which has their scores).`,
 				return command.Usagef("--count must not be negative")
 			}
 
+			if !options.once {
+				a.StatusLine().Stop()
+			}
 			if timeline || options != (timelineOptions{}) {
 				if after != "" || len(types) > 0 {
 					return command.Usagef("--after and --type do not apply to the timeline")

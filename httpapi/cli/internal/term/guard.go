@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"sync"
 	"unicode"
@@ -18,8 +17,8 @@ import (
 // escape the same meaning, so what is copied from the terminal is still the same data. Cairn's own escape sequences go
 // through a Screen.
 func Guard(w io.Writer) io.Writer {
-	if f, ok := w.(*os.File); ok && IsTerminal(f) {
-		return &guard{terminal: f}
+	if IsTerminal(w) {
+		return &guard{terminal: unguarded(w)}
 	}
 	return w
 }

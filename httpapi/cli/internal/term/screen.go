@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/term"
@@ -25,7 +24,7 @@ type Screen struct {
 // also disables redrawing.
 func NewScreen(w io.Writer, getenv func(string) string) *Screen {
 	s := &Screen{Out: unguarded(w)}
-	if f, ok := s.Out.(*os.File); ok && getenv("TERM") != "dumb" {
+	if f := fileOf(w); f != nil && getenv("TERM") != "dumb" {
 		s.fd = int(f.Fd())
 		s.TTY = term.IsTerminal(s.fd) && enableEscapes(f)
 		s.Color = s.TTY && getenv("NO_COLOR") == ""
@@ -84,97 +83,6 @@ func (s *Screen) Bold(text string) string {
 	return boldOn + text + boldOff
 }
 
-// Minimum intervals between status updates on a terminal and on other streams.
-const (
-	RedrawEvery = 100 * time.Millisecond
-	plainEvery  = 5 * time.Second
-)
-
-// StatusLine is a status line that is redrawn in place below the regular output. If the stream is not a
-// terminal, the status is printed periodically as a regular line. It is safe for concurrent use.
-type StatusLine struct {
-	screen *Screen
-	now    func() time.Time
-
-	mu    sync.Mutex
-	shown string // the terminal's last line
-	drawn time.Time
-}
-
-// NewStatusLine returns a status line. If the stream is not a terminal, the first update is delayed, so
-// that short commands print no progress.
-func NewStatusLine(s *Screen) *StatusLine {
-	l := &StatusLine{screen: s, now: time.Now}
-	if !s.TTY {
-		l.drawn = l.now()
-	}
-	return l
-}
-
-// Update updates the status line, at a limited rate. render receives the available width, or 0 for
-// no limit.
-func (l *StatusLine) Update(render func(columns int) string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	every := plainEvery
-	if l.screen.TTY {
-		every = RedrawEvery
-	}
-	now := l.now()
-	if now.Sub(l.drawn) < every {
-		return
-	}
-	l.drawn = now
-	l.draw(render)
-}
-
-// Finish draws the final status and ends its line.
-func (l *StatusLine) Finish(render func(columns int) string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.draw(render)
-	if l.screen.TTY {
-		fmt.Fprintln(l.screen.Out)
-	}
-	l.shown = ""
-}
-
-// Clear removes the status line from a terminal.
-func (l *StatusLine) Clear() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.shown != "" {
-		fmt.Fprint(l.screen.Out, "\r\x1b[K")
-		l.shown = ""
-	}
-}
-
-func (l *StatusLine) draw(render func(columns int) string) {
-	columns, _ := l.screen.size()
-	line := Printable(render(columns))
-	if !l.screen.TTY {
-		fmt.Fprintln(l.screen.Out, line)
-		return
-	}
-	if columns > 0 {
-		line = cut(line, columns-1)
-	}
-	fmt.Fprintf(l.screen.Out, "\r\x1b[K%s", line)
-	l.shown = line
-}
-
-// Printf prints a regular line above the status.
-func (l *StatusLine) Printf(format string, args ...any) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	text := Printable(strings.TrimRight(fmt.Sprintf(format, args...), "\n"))
-	if l.shown == "" {
-		fmt.Fprintln(l.screen.Out, text)
-		return
-	}
-	fmt.Fprintf(l.screen.Out, "\r\x1b[K%s\n%s", text, l.shown)
-}
-
 // Bars are between minBar and maxBar cells wide.
 const (
 	minBar = 10
@@ -212,9 +120,19 @@ func Bar(columns, done, total int, elapsed time.Duration) string {
 
 // IsTerminal reports whether a reader or writer is a terminal that is still open.
 func IsTerminal(stream any) bool {
-	if g, ok := stream.(*guard); ok {
-		stream = g.terminal
+	f := fileOf(stream)
+	return f != nil && term.IsTerminal(int(f.Fd()))
+}
+
+// fileOf returns the file that a stream is or that it wraps as a terminal, or nil.
+func fileOf(stream any) *os.File {
+	switch stream := stream.(type) {
+	case *guard:
+		return fileOf(stream.terminal)
+	case *terminalOutput:
+		return fileOf(stream.terminal)
+	case *os.File:
+		return stream
 	}
-	f, ok := stream.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
+	return nil
 }

@@ -1,7 +1,6 @@
 package term
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 	"time"
@@ -65,37 +64,6 @@ func TestThousands(t *testing.T) {
 		if got := Thousands(n); got != want {
 			t.Errorf("thousands(%d) = %q, want %q", n, got, want)
 		}
-	}
-}
-
-// TestLive checks that the status is redrawn in place on a terminal, and printed periodically
-// elsewhere.
-func TestLive(t *testing.T) {
-	for _, tt := range []struct {
-		name string
-		tty  bool
-		want string
-	}{
-		{"terminal", true, "\r\x1b[Ka\r\x1b[Knews\na\r\x1b[Kc\r\x1b[Kd\nlate\n"},
-		{"log", false, "news\nc\nd\nlate\n"},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			var out bytes.Buffer
-			l := NewStatusLine(&Screen{Out: &out, TTY: tt.tty})
-			now := time.Now()
-			l.now = func() time.Time { return now }
-			text := func(s string) func(int) string { return func(int) string { return s } }
-			l.Update(text("a"))
-			l.Update(text("b")) // rate limited
-			l.Printf("news\n")
-			now = now.Add(plainEvery)
-			l.Update(text("c"))
-			l.Finish(text("d"))
-			l.Printf("late")
-			if got := out.String(); got != tt.want {
-				t.Errorf("got  %q\nwant %q", got, tt.want)
-			}
-		})
 	}
 }
 
