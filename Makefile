@@ -9,8 +9,8 @@ override VERSION = $(shell sed -n 's/^var release = "\(.*\)"/\1/p' httpapi/cli/v
 #
 # - The compiler needs a quarter less CPU time with a larger heap. Unlike an exported GOGC, this setting does not
 #   reach the programs under test.
-# - No target links the information for debuggers, so the compiler need not write it. Stack traces and profiles do
-#   not use it.
+# - No target links the information for debuggers, so the compiler need not write it. Stack traces and profiles use
+#   neither that nor the symbol table, which ./cairn omits as a release does.
 # - As in a release, nothing is written in C. Only the race detector needs a C compiler.
 export GOFLAGS := $(shell $(GO) env GOFLAGS) '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB' -gcflags=all=-dwarf=false
 export CGO_ENABLED = $(if $(RACE),1,0)
@@ -109,7 +109,7 @@ packages:
 build: toolchain ## build ./cairn
 	@$(MAKE) -j 3 web-if-possible packages
 	@echo "==> Building ./cairn"
-	@.ci/build.sh -ldflags=-w -o cairn .
+	@.ci/build.sh -ldflags=-s -o cairn .
 
 GO_BINDIR = $(or $(shell $(GO) env GOBIN),$(firstword $(subst :, ,$(shell $(GO) env GOPATH)))/bin)
 BINDIR = $(DESTDIR)$(if $(PREFIX),$(PREFIX)/bin,$(GO_BINDIR))

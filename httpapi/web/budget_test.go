@@ -87,9 +87,12 @@ func TestBuild(t *testing.T) {
 	}
 	files, _ := fs.Glob(s.files, "assets/*")
 	for _, name := range files {
-		ext := path.Ext(name)
-		if ext != ".br" && ext != ".gz" && (mediaTypes[ext] == "" || !slices.Contains(listed, name)) {
+		name, isCompressed := strings.CutSuffix(name, brotliSuffix)
+		if mediaTypes[path.Ext(name)] == "" || !slices.Contains(listed, name) {
 			t.Errorf("%s has an unknown type, or no page lists it for offline use", name)
+		}
+		if isCompressed && slices.Contains(files, name) {
+			t.Errorf("the program has %s twice", name)
 		}
 	}
 	for _, entry := range []Entry{Home, Player, Board, Admin, Docs} {

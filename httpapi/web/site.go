@@ -6,6 +6,7 @@
 package web
 
 import (
+	"bytes"
 	"embed"
 	"encoding/json"
 	"io"
@@ -49,6 +50,8 @@ type Site struct {
 	files  fs.FS
 	prefix string
 	chunks map[string]chunk // by source file; empty if the pages are not built
+
+	conversions conversions
 }
 
 // chunk is an entry of Vite's manifest: https://vite.dev/guide/backend-integration.
@@ -63,7 +66,7 @@ type chunk struct {
 // New returns the site of Vite's output. Browsers reach it under prefix, which is empty or a path
 // without a trailing slash.
 func New(files fs.FS, prefix string) *Site {
-	s := &Site{files: files, prefix: prefix}
+	s := &Site{files: files, prefix: prefix, conversions: conversions{files: files}}
 	if manifest, err := fs.ReadFile(files, manifestFile); err != nil || json.Unmarshal(manifest, &s.chunks) != nil {
 		s.chunks = nil
 	}
@@ -157,32 +160,33 @@ func (s *Site) serveFile(w http.ResponseWriter, r *http.Request, name, caching s
 		return false
 	}
 
-	// The build has compressed copies beside a file. The first one that exists and is accepted is sent.
-	for _, variant := range []struct{ coding, suffix string }{{"br", ".br"}, {"gzip", ".gz"}, {"", ""}} {
-		if variant.coding != "" && !Accepts(r.Header.Get("Accept-Encoding"), variant.coding) {
-			continue
-		}
-
-		// The file is not copied, so a slow client holds no memory.
-		f, err := s.files.Open(name + variant.suffix)
-		if err != nil {
-			continue
-		}
-		defer f.Close()
-		body, ok := f.(io.ReadSeeker)
-		if !ok {
-			return false
-		}
-
-		h := w.Header()
-		h.Set("Vary", "Accept-Encoding")
-		if variant.coding != "" {
-			h.Set("Content-Encoding", variant.coding)
-		}
-		write(w, r, media, caching, body)
-		return true
+	// Pictures and fonts have no Brotli form, because they are compressed already.
+	coding := codingNone
+	f, err := s.files.Open(name + brotliSuffix)
+	hasBrotli := err == nil
+	if hasBrotli {
+		coding = codingFor(r.Header.Get("Accept-Encoding"))
+	} else if f, err = s.files.Open(name); err != nil {
+		return false
 	}
-	return false
+	defer f.Close()
+
+	// The file is not copied, so a slow client holds no memory.
+	body, ok := f.(io.ReadSeeker)
+	if hasBrotli && coding != codingBrotli {
+		converted, err := s.conversions.get(name+brotliSuffix, coding)
+		body, ok = bytes.NewReader(converted), err == nil
+	}
+	if !ok {
+		return false
+	}
+
+	w.Header().Set("Vary", "Accept-Encoding")
+	if coding != codingNone {
+		w.Header().Set("Content-Encoding", coding)
+	}
+	write(w, r, media, caching, body)
+	return true
 }
 
 func write(w http.ResponseWriter, r *http.Request, media, caching string, body io.ReadSeeker) {
@@ -192,16 +196,4 @@ func write(w http.ResponseWriter, r *http.Request, media, caching string, body i
 		r.Header.Del("Range") // each range adds headers and a seek; RFC 9110 allows ignoring them
 	}
 	http.ServeContent(w, r, "", time.Time{}, body)
-}
-
-// Accepts reports whether an Accept-Encoding header allows a content coding.
-func Accepts(header, coding string) bool {
-	for one := range strings.SplitSeq(header, ",") {
-		name, weight, _ := strings.Cut(one, ";")
-		if strings.EqualFold(strings.TrimSpace(name), coding) {
-			_, q, weighted := strings.Cut(weight, "=")
-			return !weighted || strings.Trim(q, " 0.") != "" // a weight of zero, such as q=0.0, excludes it
-		}
-	}
-	return false
 }

@@ -1,14 +1,46 @@
 package handlers
 
 import (
+	"compress/gzip"
 	"image/png"
+	"io"
 	"strings"
 	"testing"
 	"testing/fstest"
 
+	"github.com/andybalholm/brotli"
+
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 )
+
+func inBrotli(text string) string {
+	var out strings.Builder
+	w := brotli.NewWriter(&out)
+	io.WriteString(w, text)
+	w.Close()
+	return out.String()
+}
+
+// decoded returns the body of a response without its Content-Encoding.
+func (a response) decoded(t *testing.T) string {
+	t.Helper()
+	var body io.Reader = strings.NewReader(a.body)
+	var err error
+	switch a.header.Get("Content-Encoding") {
+	case "br":
+		body = brotli.NewReader(body)
+	case "gzip":
+		if body, err = gzip.NewReader(body); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text, err := io.ReadAll(body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
 
 // withPages gives the server a small build in the form of Vite's.
 func withPages(cfg *httpapi.Config) {
@@ -22,9 +54,8 @@ func withPages(cfg *httpapi.Config) {
 		"admin.html":            `<!--server--><script src="./assets/admin-1.js"></script>`,
 		"board.html":            `<!--server--><script src="./assets/board-1.js"></script>`,
 		"player.html":           `<!--server--><script src="./assets/player-1.js"></script>`,
-		"assets/player-1.js":    "identity",
-		"assets/player-1.js.br": "br",
-		"assets/player-1.js.gz": "gzip",
+		"assets/player-1.js.br": inBrotli("the player app"),
+		"assets/font-1.woff2":   "a font",
 		"docs.html":             `<!--server--><script src="./assets/docs-1.js"></script>`,
 		"sw.js":                 "worker",
 	} {
@@ -146,16 +177,23 @@ func TestPagesOfPrivateHunt(t *testing.T) {
 func TestAssets(t *testing.T) {
 	s := newServer(t, withPages)
 	for accept, want := range map[string]string{
-		"": "identity", "gzip, deflate": "gzip", "gzip, br": "br", "br;q=0, gzip": "gzip",
+		"": "", "identity": "", "gzip, deflate": "gzip", "gzip, br": "br", "br;q=0, gzip": "gzip",
 	} {
 		a := s.must(t, nil, "GET", "/assets/player-1.js", "", "", "Accept-Encoding", accept)
-		if a.body != want || a.header.Get("Content-Encoding") != strings.TrimSuffix(want, "identity") ||
+		if a.decoded(t) != "the player app" || a.header.Get("Content-Encoding") != want ||
 			a.header.Get("Vary") != "Accept-Encoding" ||
 			!strings.Contains(a.header.Get("Cache-Control"), "immutable") ||
 			!strings.HasPrefix(a.header.Get("Content-Type"), "text/javascript") {
 			t.Errorf("Accept-Encoding %q: %q %v", accept, a.body, a.header)
 		}
 	}
+	if a := s.do(t, "GET", "/assets/player-1.js", "", "", "Range", "bytes=4-9"); a.body != "player" {
+		t.Errorf("a range: %d %q", a.status, a.body)
+	}
+	if a := s.must(t, nil, "GET", "/assets/font-1.woff2", "", "", "Accept-Encoding", "gzip, br"); a.body != "a font" {
+		t.Errorf("a file without a Brotli form: %q %v", a.body, a.header)
+	}
+
 	// Another node may have the file, so its absence must not be cached.
 	for _, path := range []string{
 		"/assets/player-2.js", "/assets/player-1.js.br", "/assets/..%2fsw.js", "/icons/1.png", "/h/%3Cb%3E",

@@ -1,5 +1,5 @@
-import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { brotliCompressSync, constants } from 'node:zlib';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Plugin } from 'vite';
 
@@ -9,18 +9,17 @@ import type { Plugin } from 'vite';
  */
 const FIRST_VISIT = /^assets\/(first|common|player|messages-player)-/;
 
-/** Writes Brotli and gzip copies of scripts, style sheets and WebAssembly, so that the server compresses nothing. */
+/** Replaces scripts, style sheets and WebAssembly by their Brotli form. The server derives the others (encoding.go). */
 export function compress(): Plugin {
   return {
     name: 'compress',
     writeBundle({ dir = '' }, bundle) {
       for (const name of Object.keys(bundle).filter((name) => /\.(js|css|svg|wasm)$/.test(name))) {
         const file = join(dir, name);
-        const content = readFileSync(file);
         const fast = !process.env.CAIRN_RELEASE && !FIRST_VISIT.test(name);
         const params = { [constants.BROTLI_PARAM_QUALITY]: fast ? 6 : 11, [constants.BROTLI_PARAM_LGWIN]: 24 };
-        writeFileSync(`${file}.br`, brotliCompressSync(content, { params }));
-        writeFileSync(`${file}.gz`, gzipSync(content, { level: fast ? 6 : 9 }));
+        writeFileSync(`${file}.br`, brotliCompressSync(readFileSync(file), { params }));
+        rmSync(file);
       }
     },
   };
