@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from 'preact/compat';
 import { ApiError, newKey } from '../data/api';
 import { noteAction, noteNewControls } from './presses';
 import { trackSaving } from './unsaved';
+import { beginWork } from './work';
 
 /** Gets an idempotency key for its request. */
 export type Operation = (key: string) => unknown;
@@ -21,10 +22,12 @@ export interface ActionOptions {
 
 /**
  * Runs an operation as an action: repeating the press does not start it again, and until it ends, leaving the page asks
- * and downloads wait. It resolves to whether the operation has succeeded, and never rejects.
+ * and downloads wait. The console shows its progress. It resolves to whether the operation has succeeded, and never
+ * rejects.
  */
 export function perform(operation: () => unknown, onError: (cause: unknown) => void, savesNothing = false) {
   async function run() {
+    const endWork = beginWork();
     try {
       await operation();
       return true;
@@ -32,6 +35,7 @@ export function perform(operation: () => unknown, onError: (cause: unknown) => v
       onError(cause);
       return false;
     } finally {
+      endWork();
       noteNewControls();
     }
   }

@@ -31,11 +31,18 @@ export function trackSaving(succeeded: Promise<boolean>): void {
  * Calls `proceed` once nothing is being saved, which is usually at once. If an action fails, its error is on the
  * screen and `proceed` is not called, because a file or a printout would lack that change.
  */
-export async function afterSaving(proceed: () => void): Promise<void> {
+export async function afterSaving(proceed: () => unknown): Promise<void> {
   while (saving.size > 0) {
     if ((await Promise.all(saving)).includes(false)) return;
   }
-  proceed();
+  await proceed();
+}
+
+/** Like afterSaving, for the download of a link. Until that has ended, the link is busy and further calls do nothing. */
+export function downloadAfterSaving(link: HTMLAnchorElement, download: () => unknown): void {
+  if (link.hasAttribute('aria-busy')) return;
+  link.setAttribute('aria-busy', 'true');
+  void afterSaving(download).then(() => link.removeAttribute('aria-busy'));
 }
 
 /** Asks before unsent text in a part of the page is discarded. It returns whether to go on. */
@@ -58,12 +65,10 @@ function askBeforeUnload(event: Event): void {
 
 function holdDownload(event: MouseEvent): void {
   const link = (event.target as Element).closest<HTMLAnchorElement>('a[download]');
-  if (!link || saving.size === 0) return;
+  if (!link || saving.size === 0 || event.defaultPrevented) return;
   event.preventDefault();
-  if (link.hasAttribute('aria-busy')) return;
 
   // The copy is outside the page, so it also works if the user has moved on to another screen.
   const copy = link.cloneNode() as HTMLAnchorElement;
-  link.setAttribute('aria-busy', 'true');
-  void afterSaving(() => copy.click()).then(() => link.removeAttribute('aria-busy'));
+  downloadAfterSaving(link, () => copy.click());
 }

@@ -92,7 +92,8 @@ export function request(path: string, { query, ...init }: RequestInit & { query?
   return withConfirmation(apiUrl(path, query), (url) => fetchAny(url, init));
 }
 
-async function fetchAny(url: string, init: RequestInit): Promise<Response> {
+/** Like request, for a whole URL. It asks for no confirmation. */
+export async function fetchAny(url: string, init: RequestInit = {}): Promise<Response> {
   try {
     const headers = addCredentials(new Headers(init.headers));
     headers.set(...languageHeader);

@@ -8,6 +8,7 @@ import type { Aged } from '../../data/api';
 import type { Live } from '../../data/model';
 import { watch, type Query } from '../../data/query';
 import type { Update } from '../../data/stream';
+import { beginWork } from '../../ui/work';
 
 const listeners = new Set<(update: Update) => void>();
 
@@ -77,5 +78,9 @@ export function useQuery<T>(key: string, read: () => Promise<T>, options: Option
     result.subscribe(() => stop.signal.aborted || setState({ key, result: result.get() }));
     return () => stop.abort();
   }, [key]);
+
+  // The data of the previous key does not show that a search or a filter is still being read.
+  const showsPrevious = keep && !!state && state.key !== key;
+  useEffect(() => (showsPrevious ? beginWork() : undefined), [showsPrevious]);
   return state && (state.key === key || keep) ? state.result : {};
 }

@@ -1,6 +1,7 @@
 /** What the server makes of an organizer's list, which is read again whenever the list or a choice changes. */
 
 import { useEffect, useMemo, useState } from 'preact/compat';
+import { beginWork } from '../../ui/work';
 import { errorMessage } from './errors';
 
 /** The pause in typing after which a list is read, in milliseconds. */
@@ -25,10 +26,12 @@ export function useReading<T>(read: () => Promise<T>, inputs: unknown[]): Readin
   useEffect(() => {
     let isWanted = true;
     const timer = setTimeout(async () => {
+      const endWork = beginWork();
       const result = await read().then(
         (data) => ({ data, error: undefined }),
         (cause) => ({ error: errorMessage(cause) }),
       );
+      endWork();
       if (isWanted) setLast(({ data }) => ({ request, data, ...result }));
     }, DELAY_MS);
 

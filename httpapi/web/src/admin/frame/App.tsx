@@ -25,6 +25,7 @@ import { InvitationPage } from './InvitationPage';
 import { ProviderCallback } from './ProviderSignIn';
 import { sectionsOf, useLayout, type Section } from './sections';
 import { ReplaceSession, SignInAgain, SignInPage } from './SignIn';
+import { Working } from './Working';
 
 const pages: Record<Section | 'new' | 'team', ComponentType> = {
   hunts: lazy(() => import('../hunts/HuntsPage')),
@@ -56,6 +57,7 @@ export function App() {
     <>
       <Console />
       <Toasts className="snackbars" role="status" />
+      <Working />
       <ReplaceSession />
       {state === 'expired' && <SignInAgain />}
     </>

@@ -16,6 +16,7 @@ import { usesOpenAnswers, usesPhotos } from '../data/uses';
 import { useLayout } from '../frame/sections';
 import { Panel } from '../ui';
 import { COPY_FILE, copyUrl, hasGrades, resultsSheet, type Selection } from './downloads';
+import { saveTable } from './saveTable';
 import { CsvLink, workbookOf, type Sheet } from './SheetLinks';
 
 const t = results.exports;
@@ -26,7 +27,7 @@ function noteOn(hunt: Hunt, { division, category }: Selection): string {
   return ofDivision + (category ? ` ${t.ofCategory({ category: categoryTitle(hunt, category) })}` : '');
 }
 
-const sheetFile = (icon: LucideIcon, sheet: Sheet, help: string) => ({ icon, help, sheet, ...workbookOf(sheet) });
+const sheetFile = (icon: LucideIcon, sheet: Sheet, help: string) => ({ icon, help, sheet, isTable: true, ...workbookOf(sheet) });
 
 export function Exports(selection: Selection) {
   const hunt = useHunt();
@@ -66,8 +67,8 @@ export function Feeds(selection: Selection) {
   const iof = downloadUrl(path, { ...query, format: 'iof' });
   const feed = downloadUrl(`/v1/hunts/${hunt.id}/leaderboard`, { ...query, format: 'ctftime' });
   const files = [
-    { icon: FileCode, title: t.iof, help: t.iofHelp + note, name: `${name}.xml`, url: iof },
-    { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + note, name: `${name}.json`, url: feed },
+    { icon: FileCode, title: t.iof, help: t.iofHelp + note, name: `${name}.xml`, url: iof, isTable: true },
+    { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + note, name: `${name}.json`, url: feed, isTable: true },
     sheetFile(Grid3x3, resultsSheet(hunt, 'clues', selection), t.cluesHelp + note),
   ];
   return <Downloads title={t.feeds} files={files} />;
@@ -75,17 +76,17 @@ export function Feeds(selection: Selection) {
 
 interface DownloadsProps {
   title: string;
-  files: { icon: LucideIcon; title: string; help: string; name: string; url: string; sheet?: Sheet }[];
+  files: { icon: LucideIcon; title: string; help: string; name: string; url: string; sheet?: Sheet; isTable?: boolean }[];
 }
 
-/** Plain links, so that the browser streams a large archive to disk. */
+/** An archive has a plain link, so that the browser streams it to disk, and shows that progress itself. */
 function Downloads({ title, files }: DownloadsProps) {
   return (
     <Panel title={title} flush>
       <ul className="results-list plain">
-        {files.map(({ icon: Icon, title, help, name, url, sheet }) => (
+        {files.map(({ icon: Icon, title, help, name, url, sheet, isTable }) => (
           <li key={title} className="results-file">
-            <a className="row grow" href={url} download={name}>
+            <a className="row grow" href={url} download={name} onClick={isTable ? saveTable : undefined}>
               <Icon />
               <span className="grow">
                 <strong>{title}</strong>

@@ -130,6 +130,7 @@ test.each([
   const response = held<Schemas['Rejudge'] | Response>();
   server.on(REPORT, toMark);
   server.on(REJUDGE, () => response.promise);
+  server.on('GET /v1/hunts/{hunt}/results', () => new Response('name,grade'));
   await openLesson('results/report', {});
   const download = vi.spyOn(HTMLAnchorElement.prototype, 'click').mockImplementation(() => {});
 

@@ -4,6 +4,7 @@ import { Download } from 'lucide-preact';
 import { locale } from '../../i18n';
 import { results } from '../../i18n/console';
 import { downloadUrl } from '../data';
+import { saveTable } from './saveTable';
 
 const t = results.exports;
 
@@ -26,7 +27,7 @@ export function SheetLinks(sheet: Sheet) {
   const { title, name, url } = workbookOf(sheet);
   return (
     <span className="row wrap">
-      <a className="button secondary" href={url} download={name}>
+      <a className="button secondary" href={url} download={name} onClick={saveTable}>
         <Download /> {title}
       </a>
       <CsvLink {...sheet} />
@@ -38,7 +39,7 @@ export function CsvLink({ title, name, path, query }: Sheet) {
   // Without a byte order mark, some spreadsheets read UTF-8 in a legacy code page.
   const url = downloadUrl(path, { ...query, bom: true, lang: locale });
   return (
-    <a className="button quiet" href={url} download={`${name}.csv`} aria-label={t.asCsv({ title })}>
+    <a className="button quiet" href={url} download={`${name}.csv`} aria-label={t.asCsv({ title })} onClick={saveTable}>
       {t.csv}
     </a>
   );

@@ -36,13 +36,15 @@ export function toast(message: string, { tone = 'good', detail, undo, undoReport
   );
 }
 
+/** Shows what an operation has thrown, unless the user has canceled it. */
+export function toastError(cause: unknown): void {
+  const message = errorMessage(cause);
+  if (message) toast(message, { tone: 'bad' });
+}
+
 /** Runs an action whose control goes away, such as an item of a menu. Its error becomes a toast. */
 export async function attempt(operation: Operation): Promise<boolean> {
-  function report(cause: unknown) {
-    const message = errorMessage(cause);
-    if (message) toast(message, { tone: 'bad' });
-  }
-  const succeeded = await perform(() => operation(newKey()), report);
+  const succeeded = await perform(() => operation(newKey()), toastError);
   refresh();
   return succeeded;
 }
