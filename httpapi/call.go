@@ -45,8 +45,9 @@ type call struct {
 	key         string      // the idempotency key, if the endpoint is Keyed
 	consistency Consistency // from the parameter of that name
 
-	existed bool // a handler sets it if an earlier request created the object, which turns 201 into 200
-	counted bool // the submission metrics have counted this request
+	existed  bool // a handler sets it if an earlier request created the object, which turns 201 into 200
+	hasState bool // a handler sets it if the response has a team's state, which is compressed for the sake of phones
+	counted  bool // the submission metrics have counted this request
 }
 
 // Handle implements pipeline.Handler.
@@ -175,6 +176,11 @@ func (c *call) language() string {
 	if !c.Route.Localized {
 		return ""
 	}
+	return c.preferredLanguage()
+}
+
+// preferredLanguage is language for any route.
+func (c *call) preferredLanguage() string {
 	header := c.R.Header.Get("Accept-Language")
 	if c.R.URL.RawQuery == "" {
 		return header
@@ -233,6 +239,9 @@ func (c *call) respond(out any) error {
 	c.setStaleness()
 	c.localizeBody(out)
 	c.unload()
+	if c.hasState {
+		return c.writeState(status, out)
+	}
 	return c.Write(status, out)
 }
 

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -61,7 +62,7 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 	}
 
 	// The route needs no token, so Authorize has opened no session.
-	request := access.Request{Level: permission.Open, Hunt: p.Hunt, Language: c.language()}
+	request := access.Request{Level: permission.Open, Hunt: p.Hunt, Language: c.preferredLanguage()}
 	c.session, err = c.game.Access.Authorize(c.Ctx, request)
 	if err != nil {
 		return nil, err
@@ -102,8 +103,35 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 			c.cookies().set(teamCookiePrefix+string(p.Hunt), joined.Token)
 			c.adviseNode(c.session.Ref(), joined.Team.ID)
 		}
+		if c.R.Header.Get(rest.StateHeader) == "true" {
+			out.State = c.wholeState(c.session.AsPlayer(joined.Team.ID, ""))
+		}
 	}
 	return &out, nil
+}
+
+// requestedJoin returns the join that a registration asks for with rest.JoinHeader, without its code, or nil.
+func requestedJoin(c *call) (*rest.Join, error) {
+	header := c.R.Header.Get(rest.JoinHeader)
+	if header == "" {
+		return nil, nil
+	}
+	values, err := url.ParseQuery(header)
+	if err != nil || len(values) != 1 || len(values["player"]) != 1 {
+		return nil, problem.Invalid(rest.JoinHeader, "must be player= and a percent-encoded name, which may be empty")
+	}
+	return &rest.Join{Player: values.Get("player")}, nil
+}
+
+// joinCreated joins a team that the request has registered, and replaces the call's session. It returns nil if that
+// fails, because the client must still learn of the team. A join of its own then gives the client the error.
+func joinCreated(c *call, p rest.HuntPath, team *rest.Team, join rest.Join) *rest.Joined {
+	join.Code = team.JoinCode
+	if checkJoinOrigin(c) != nil {
+		return nil
+	}
+	joined, _ := joinTeam(c, p, join)
+	return joined
 }
 
 func findHunt(c *call, _ rest.None, in rest.HuntSearch) (*rest.FoundHunt, error) {

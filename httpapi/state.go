@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
@@ -80,11 +81,39 @@ func awaitChanges(c *call, p rest.StateParams, _ rest.None) error {
 	}
 
 	c.unload()
+	return c.writeState(http.StatusOK, changes)
+}
+
+// writeState writes a response that has a team's state, compressed if the client accepts that.
+func (c *call) writeState(status int, body any) error {
 	c.vary("Accept-Encoding")
 	if acceptsGzip(c.R.Header.Get("Accept-Encoding")) {
-		return c.WriteCompressed(changes)
+		return c.WriteCompressed(status, body)
 	}
-	return c.Write(http.StatusOK, changes)
+	return c.Write(status, body)
+}
+
+// wholeStateTimeout bounds the time by which wholeState delays a response.
+const wholeStateTimeout = 3 * time.Second
+
+// wholeState returns what a new socket of a player would send first. It makes one attempt, and returns nil if that
+// fails or the state has several parts. The request has succeeded by then, and the player's socket will retry the read
+// or report its error.
+func (c *call) wholeState(player *access.Session) *rest.Changes {
+	ctx, cancel := context.WithTimeout(c.Ctx, wholeStateTimeout)
+	defer cancel()
+	stream, err := c.game.Live.OpenState(ctx, player, "")
+	if err != nil {
+		return nil
+	}
+	defer stream.Close()
+
+	var first firstChanges
+	if err := stream.Poll(ctx, &first); err != nil || first.Changes == nil || first.More {
+		return nil
+	}
+	c.hasState = true
+	return c.api.restWholeChanges(first.Changes)
 }
 
 // nextChanges waits up to pollTimeout for the state to differ from a version.
@@ -112,12 +141,7 @@ func nextChanges(c *call, version string) (*rest.Changes, error) {
 	if err != nil && !unchanged {
 		return nil, err
 	}
-
-	var notices []rest.Notice
-	for n := range sink.Notices {
-		notices = append(notices, restNotice(n))
-	}
-	return c.api.restChanges(sink.Changes, sink.Clues, notices), nil
+	return c.api.restWholeChanges(sink.Changes), nil
 }
 
 // firstChanges is the live.StateSink of a stream that watches no leaderboard. It keeps the first changes that lead to
@@ -136,6 +160,15 @@ func (f *firstChanges) State(_ context.Context, c *live.Changes) error {
 
 func (*firstChanges) Board(*live.BoardChanges) error { return nil }
 func (*firstChanges) Outdated(fsm.Time) error        { return nil }
+
+// restWholeChanges converts c for a single response.
+func (a *api) restWholeChanges(c *live.Changes) *rest.Changes {
+	var notices []rest.Notice
+	for n := range c.Notices {
+		notices = append(notices, restNotice(n))
+	}
+	return a.restChanges(c, c.Clues, notices)
+}
 
 // restChanges converts c, with only the given ones of its clues and notices.
 func (a *api) restChanges(c *live.Changes, clues []rest.Clue, notices []rest.Notice) *rest.Changes {

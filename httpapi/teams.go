@@ -27,8 +27,12 @@ var teamRoutes = []route{
 	bind(rest.ResetTeam, resetTeam),
 }
 
-func createTeam(c *call, _ rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, error) {
+func createTeam(c *call, p rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, error) {
 	team, err := newTeam(&in)
+	if err != nil {
+		return nil, err
+	}
+	join, err := requestedJoin(c)
 	if err != nil {
 		return nil, err
 	}
@@ -59,6 +63,9 @@ func createTeam(c *call, _ rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, e
 
 	created := &rest.TeamCreated{Team: c.profile(out.Team), Token: out.Token}
 	created.Team.Warnings = c.game.Teams.WarnSchedule(c.Ctx, c.session, out.Team)
+	if join != nil {
+		created.Joined = joinCreated(c, p, &created.Team, *join)
+	}
 	return created, nil
 }
 

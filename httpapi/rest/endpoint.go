@@ -105,6 +105,11 @@ const (
 	SessionKeyHeader = "Cairn-Session-Key"
 	RestoredHeader   = "Cairn-Restored-At"
 	LanguageHeader   = "Cairn-Language"
+
+	// These two save a phone round trips. They are headers because a node that does not know them ignores them, whereas
+	// it rejects an unknown field or parameter.
+	StateHeader = "Cairn-State" // true asks for Joined.State
+	JoinHeader  = "Cairn-Join"  // asks for TeamCreated.Joined; it has the form of a query, such as player=Ada
 )
 
 // ConfirmParam is the name of the query parameter of a Confirmable operation. Its value is true or false.

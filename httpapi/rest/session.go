@@ -18,6 +18,7 @@ var (
 		Summary:    "Join a team with its join code, and sign the browser in",
 		Doc:        "Failed attempts are rate limited.",
 		Errors:     []fsm.Kind{fsm.Forbidden, fsm.HuntOver},
+		Headers:    []string{StateHeader},
 		Idempotent: true,
 		Localized:  true,
 		Sample:     `{"code": "$join_code", "player": "Ada"}`,
@@ -107,6 +108,10 @@ type Joined struct {
 	Languages []string `json:"languages,omitempty"` // those that the hunt is written in; the first is the default
 	Language  string   `json:"language,omitempty"`  // the one that was chosen for this response
 	Brand     Brand    `json:"brand,omitzero"`      // absent if the hunt has Cairn's look
+
+	// State is the team's whole state, if Cairn-State asks for it. It is absent after a dry run, and if it cannot be read
+	// at once. A socket then brings it.
+	State *Changes `json:"state,omitempty"`
 }
 
 // NewSession is a request to sign a browser in.

@@ -19,6 +19,7 @@ var (
 		Errors: []fsm.Kind{
 			fsm.Conflict, fsm.KeyReused, fsm.HuntOver, fsm.HuntNotOpen, fsm.BudgetExceeded, game.NameTaken,
 		},
+		Headers:  []string{JoinHeader, StateHeader},
 		Statuses: createdOnce, Keyed: true, Confirmable: true, MaxBody: MaxBody,
 		Sample: `{"name": "The Red Foxes"}`,
 	})
@@ -149,6 +150,9 @@ type NewTeam struct {
 type TeamCreated struct {
 	Team  Team   `json:"team"`            // with its join code
 	Token string `json:"token,omitempty"` // the team's bearer token
+
+	// Joined is the result of the join that Cairn-Join asks for. If it is absent, join with the team's code.
+	Joined *Joined `json:"joined,omitempty"`
 }
 
 // TeamLine is one result line of teams:batch. Results are in the order of the request.

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
 	"strconv"
 	"sync"
 
@@ -32,8 +31,8 @@ func (c *Call) writeSubmission(status int, s *rest.Submission) error {
 	return c.WriteBody(status, body.Bytes())
 }
 
-// WriteCompressed is Write with status 200, for a client that accepts gzip.
-func (c *Call) WriteCompressed(v any) error { return c.write(http.StatusOK, v, true) }
+// WriteCompressed is Write for a client that accepts gzip.
+func (c *Call) WriteCompressed(status int, v any) error { return c.write(status, v, true) }
 
 func (c *Call) write(status int, v any, compress bool) error {
 	if f := measure(v); f.bytes > maxWhole {

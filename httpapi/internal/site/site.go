@@ -10,12 +10,12 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/rs/cors"
 
+	"cairn/cluster/hunt/lazyregexp"
 	"cairn/fsm"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
@@ -48,7 +48,7 @@ var reservedSegments = []string{
 }
 
 // validPrefix admits only characters that need no escaping in URLs, cookies and HTML.
-var validPrefix = regexp.MustCompile(`^(/[\w~-][\w.~-]*)*$`)
+var validPrefix = lazyregexp.New(`^(/[\w~-][\w.~-]*)*$`)
 
 // Validate returns an error if s is not usable.
 func (s Config) Validate() error {
@@ -196,7 +196,7 @@ func (s *Site) Wrap(h http.Handler) http.Handler {
 		AllowedHeaders: []string{
 			"Authorization", "Cache-Control", "Cairn-Timeout", "Content-Type", "Idempotency-Key", "If-Match",
 			"If-None-Match", "If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id",
-			rest.LanguageHeader, rest.RestoredHeader, rest.SessionKeyHeader,
+			rest.LanguageHeader, rest.RestoredHeader, rest.SessionKeyHeader, rest.StateHeader, rest.JoinHeader,
 		},
 		ExposedHeaders: []string{
 			"Accept-Ranges", "Cairn-Staleness", "Content-Disposition", "Content-Range", "Date", "ETag",
@@ -275,7 +275,7 @@ func (s *Site) Foreign(r *http.Request) bool {
 }
 
 // policyOrigin matches the origins that a Content-Security-Policy can name.
-var policyOrigin = regexp.MustCompile(`^https?://[\w.-]+(:\d+)?$`)
+var policyOrigin = lazyregexp.New(`^https?://[\w.-]+(:\d+)?$`)
 
 // Sources returns a path, for a Content-Security-Policy, under each origin to which a browser may have sent r. A
 // proxy that is not configured may have changed the scheme.

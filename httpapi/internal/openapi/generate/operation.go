@@ -52,6 +52,10 @@ var requestHeaders = map[string]string{
 	rest.RestoredHeader: "The hunt's `restored_at` as the client last saw it, or `never`. If the hunt was restored " +
 		"from a backup since, the request fails with `precondition_failed`, so that the client can first send what " +
 		"was lost.",
+	rest.StateHeader: "With `true`, the result of a join has the team's `state`, so that the client need not wait for " +
+		"its socket.",
+	rest.JoinHeader: "Joins the new team in the same request. The value is the player's name in the form of a query, " +
+		"such as `player=Ada`, or `player=` for none.",
 	"Accept-Language": "The languages to choose the hunt's texts from. The default is the hunt's first.",
 	"If-Match":        "ETag of the version that was changed.",
 	"If-None-Match":   "ETag of a cached version. The response is 304 if it is current.",

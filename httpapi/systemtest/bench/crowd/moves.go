@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 )
 
 // open sends the first requests of the page, unless it is open already (firstRequests.ts).
@@ -65,29 +66,56 @@ func (p *Phone) Register(name, code string) error {
 		Team struct {
 			JoinCode string `json:"join_code"`
 		} `json:"team"`
+		Joined *joined `json:"joined"`
 	}
-	body := fmt.Sprintf(`{"name":%q,"registration_code":%q,"check_name":true}`, name, code)
-	err := p.callAll(request{path: p.huntPath() + "/teams", body: body, key: rand.Text(), response: &created})
-	if err != nil {
+	err := p.callAll(request{
+		path:     p.huntPath() + "/teams",
+		body:     fmt.Sprintf(`{"name":%q,"registration_code":%q,"check_name":true}`, name, code),
+		key:      rand.Text(),
+		header:   http.Header{rest.StateHeader: {"true"}, rest.JoinHeader: {"player=" + url.QueryEscape(p.name)}},
+		response: &created,
+	})
+	switch {
+	case err != nil:
 		return err
+	case created.Joined == nil:
+		return p.signIn(created.Team.JoinCode)
 	}
-	return p.signIn(created.Team.JoinCode)
+	return p.enter(created.Joined)
 }
 
-// signIn returns once the phone has a socket (game.ts, store.ts).
+// joined has the fields of a rest.Joined that a phone needs.
+type joined struct {
+	Team struct {
+		ID fsm.TeamID `json:"id"`
+	} `json:"team"`
+	State *changes `json:"state"`
+}
+
+// signIn returns once the phone has a socket (game.ts).
 func (p *Phone) signIn(code string) error {
-	var who struct {
-		Team fsm.TeamID `json:"team"`
-	}
-	err := p.callAll(
-		request{path: p.huntPath() + "/join", body: fmt.Sprintf(`{"code":%q,"player":%q}`, code, p.name)},
-		request{path: p.whoamiPath(), response: &who},
-	)
+	var j joined
+	err := p.callAll(request{
+		path:     p.huntPath() + "/join",
+		body:     fmt.Sprintf(`{"code":%q,"player":%q}`, code, p.name),
+		header:   http.Header{rest.StateHeader: {"true"}},
+		response: &j,
+	})
 	if err != nil {
 		return err
 	}
+	return p.enter(&j)
+}
+
+// enter takes the state from the response to a join, and returns once the phone has a socket (game.ts, store.ts).
+func (p *Phone) enter(j *joined) error {
 	if p.team.id == "" { // a phone of NewPhone
-		p.team.id = who.Team
+		p.team.id = j.Team.ID
+	}
+	if j.State != nil {
+		p.apply(j.State)
+	} else if err := p.callAll(request{path: p.whoamiPath()}); err != nil {
+		return err
 	}
 
 	p.crowd.running.Go(p.follow)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"slices"
@@ -174,6 +175,7 @@ func (p *Phone) saveCookies(resp *http.Response) {
 // request is a request of the page. It is a POST if it has a body.
 type request struct {
 	path, body, key string
+	header          http.Header   // in addition to those of every request
 	contentType     string        // of the body; empty means JSON
 	timeout         time.Duration // 0 means requestTimeout
 	response        any           // a successful response is decoded into it, unless it is nil
@@ -205,6 +207,7 @@ func (p *Phone) roundTrip(r request) error {
 		return err
 	}
 	req.Header = header
+	maps.Copy(req.Header, r.header)
 	req.Header.Set("Sec-Fetch-Site", "same-origin")
 	if r.body != "" {
 		req.Method = http.MethodPost

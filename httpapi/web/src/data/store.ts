@@ -41,6 +41,8 @@ export class GameStore {
   readonly sync: Sync;
   /** Why the session or the state could not be read, until one could. */
   error?: ApiError;
+  /** The browser had no session right after joining, so it does not keep cookies. */
+  lacksCookie = false;
   private readonly key: string;
   private readonly sessionReader: Task;
   private readonly restored: Promise<void>;
@@ -52,7 +54,9 @@ export class GameStore {
   /** The team as the server last sent it, while the state shows its clock as paused; see showTrashed. */
   private sentTeam?: GameState['team'];
   private watched: Schemas['Watch'] = { size: 0 };
-  /** Counts calls of forget, so that a read in progress can be dropped. */
+  /** The state is that of a join's response, and no connection has shown yet that the join's cookie works. */
+  private unconfirmed = false;
+  /** Counts calls of enter and forget, so that a read in progress can be dropped. */
   private epoch = 0;
   /** When the connection was opened, or the session was read, by the local clock. */
   private began = 0;
@@ -69,7 +73,10 @@ export class GameStore {
       hunt,
       {
         resume: () => this.resume(),
-        changes: (changes) => this.apply(changes),
+        changes: (changes) => {
+          this.unconfirmed = this.lacksCookie = false;
+          this.apply(changes);
+        },
         leaderboard: (changes) => this.applyLeaderboard(changes),
         outdated: (asOf) => this.standings.set({ data: this.standings.get().data, asOf }),
         failed: (error) => this.fail(error),
@@ -91,9 +98,36 @@ export class GameStore {
     while (!this.isShown() && (this.error ? this.error.code === 'rate_limited' : this.team)) await this.nextChanges();
   }
 
+  /**
+   * Shows the team that the browser has just joined, with the state from the response, and then connects. `sent` is the
+   * local time of the request. It does nothing and resolves to false if the team is shown already, because its
+   * connection may have brought a later state.
+   */
+  async enter(changes: Changes, sent: number): Promise<boolean> {
+    await this.restored;
+    const team = changes.team!.id;
+    if (this.isShown() && team === this.team) return false;
+
+    this.epoch++;
+    this.sync.follow(undefined);
+    this.partial = this.sentTeam = undefined;
+    this.team = team;
+    this.began = sent;
+    this.unconfirmed = true;
+    this.lacksCookie = false;
+    this.apply(changes);
+    this.sync.follow(team); // only now, so that the socket resumes from this state
+    return true;
+  }
+
   /** Call it before a command. The returned function resolves once the state has changed since, or was read again. */
   expectEffect(): () => Promise<void> {
-    const changed = this.nextChanges().then(() => true);
+    // Right after joining, the socket may open before the command arrives. It then only confirms the state.
+    const confirmed = this.unconfirmed ? this.state.get().version : undefined;
+    const changed = this.nextChanges().then(async () => {
+      if (confirmed && !this.error && this.state.get().version === confirmed) await this.nextChanges();
+      return true;
+    });
     return async () => {
       if (await Promise.race([changed, sleep(EFFECT_TIMEOUT, this.stopped)])) return;
       this.sync.restart();
@@ -123,6 +157,7 @@ export class GameStore {
   /** Drops the team's data and the nickname. */
   forget(): void {
     this.epoch++;
+    this.unconfirmed = false;
     this.sentTeam = undefined;
     this.follow(undefined);
     this.commit({ ...this.withoutTeam(), player: '' });
@@ -225,9 +260,10 @@ export class GameStore {
         return undefined;
       }
       this.began = Date.now();
+      this.lacksCookie ||= this.unconfirmed;
       // The team's history may have been erased along with its session.
       const expired = { ...EMPTY, session: 'expired', player: old.player, team: old.team } as const;
-      this.commit(old.team ? { ...expired, hunt: hunt ?? old.hunt } : { ...this.withoutTeam(), hunt });
+      this.commit(old.team && !this.lacksCookie ? { ...expired, hunt: hunt ?? old.hunt } : { ...this.withoutTeam(), hunt });
       return undefined;
     } catch (error) {
       this.error = asApiError(error);

@@ -256,10 +256,11 @@ function serveSession(): void {
   server.on('GET /v1/hunts/{hunt}', () => backend.hunt);
   server.on('POST /v1/hunts/{hunt}/runs:find', problem(404, 'not_found'));
 
-  server.on('POST /v1/hunts/{hunt}/join', ({ body }) => {
+  server.on('POST /v1/hunts/{hunt}/join', ({ headers, body }) => {
     if (body.code.toUpperCase() !== backend.team.join_code) return problem(404, 'not_found');
     backend.signedIn ||= !body.dry_run;
-    return { team: backend.team, title: backend.hunt.title, privacy: backend.hunt.privacy };
+    const state = headers.has('Cairn-State') ? backend.changes() : undefined;
+    return { team: backend.team, title: backend.hunt.title, privacy: backend.hunt.privacy, state };
   });
   server.on('DELETE /v1/session', () => void backend.endSession());
 }

@@ -2,7 +2,7 @@
 
 import { api, ApiError, asApiError, body, newKey, reachable, SESSION_ERRORS } from '../../data/api';
 import { openChannel, sleep } from '../../data/browser';
-import type { Entry, GameState, Guess, OutboxState, Schemas, SentPhoto } from '../../data/model';
+import type { Changes, Entry, GameState, Guess, OutboxState, Schemas, SentPhoto } from '../../data/model';
 import { Cell } from '../../data/observable';
 import { deletePack, hasWorker, keepOffline, mediaOf } from '../../data/offline';
 import { Outbox } from '../../data/outbox';
@@ -38,6 +38,9 @@ const ACTION_ATTEMPTS = 3;
 const SLOW_REQUEST = 120_000;
 /** How many milliseconds a start waits for the provisional state, so as not to show an older one first. */
 const EVALUATION_TIMEOUT = 15_000;
+
+/** Asks for the team's state in the response to a join. A socket would bring it only two round trips later. */
+const WITH_STATE = { 'Cairn-State': 'true' };
 
 /** The state for an outbox that was stopped. The store's may be another team's by then. */
 const NO_TEAM: ServerState = { session: 'anonymous', clues: [], timeline: [] };
@@ -101,23 +104,21 @@ export class Game {
   /** Returns the team that a join code belongs to, without joining. For the registration code there is no team. */
   previewJoin = (code: string) => this.postJoin({ code, dry_run: true });
 
-  /** Joins a team, and resolves once its state is loaded. The error is no_cookie if the browser blocks cookies. */
+  /** Joins a team, and resolves once its state is loaded. See lacksCookie for a browser that blocks cookies. */
   join = async (code: string, player: string) => {
-    await this.postJoin({ code, player: player || undefined });
-    this.joinedHere = true;
-    this.store.setPlayer(player);
-    this.sessionChanged(false);
-    await this.persistently(async () => {
-      await this.reload();
-      if (this.store.error) throw this.store.error;
-    });
-    if (this.state.get().session !== 'joined') {
-      throw new ApiError({ type: 'about:blank', title: 'The browser blocks cookies', status: 0, code: 'no_cookie' });
-    }
-    rememberRun(this.state.get().hunt!);
-    void leaveEarlierRuns(this.state.get().hunt!);
-    void this.current?.outbox.flush();
+    // The link of the phone's own team only renews the cookie.
+    const { session, team } = this.state.get();
+    const header = session === 'joined' && team?.join_code === code ? {} : WITH_STATE;
+
+    const sent = Date.now();
+    const { state } = await this.postJoin({ code, player: player || undefined }, header);
+    await this.enter(state, sent, player);
   };
+
+  /** Whether the session of a join has turned out to be missing. The state is then anonymous again. */
+  get lacksCookie(): boolean {
+    return this.store.lacksCookie;
+  }
 
   /**
    * Creates a team in a hunt with open registration, and joins it. A visitor has no name. The error is name_taken if
@@ -125,10 +126,13 @@ export class Game {
    */
   register = async (team: { name?: string; division?: string; registration_code?: string }, player: string) => {
     await this.once(['teams', team], async (key) => {
-      const params = { path: { hunt: this.hunt }, header: { 'Idempotency-Key': key } };
+      const header = { 'Idempotency-Key': key, 'Cairn-Join': `${new URLSearchParams({ player })}`, ...WITH_STATE };
+      const params = { path: { hunt: this.hunt }, header };
       const request = { params, body: { ...team, check_name: team.name ? true : undefined } };
+      const sent = Date.now();
       const created = await this.persistently(() => body(api.POST('/v1/hunts/{hunt}/teams', request)));
-      await this.join(created.team.join_code ?? '', player);
+      if (created.joined) await this.enter(created.joined.state, sent, player);
+      else await this.join(created.team.join_code ?? '', player);
     });
     this.keys.clear();
   };
@@ -252,8 +256,33 @@ export class Game {
     return this.store.load();
   }
 
-  private postJoin(join: { code: string; player?: string; dry_run?: boolean }) {
-    const params = { path: { hunt: this.hunt } };
+  /**
+   * Shows the team that a request has joined, which was sent at the given local time. If the response lacked the state,
+   * it waits for the socket. The error is then no_cookie if the browser blocks cookies.
+   */
+  private async enter(state: Changes | undefined, sent: number, player: string): Promise<void> {
+    this.joinedHere = true;
+    this.store.setPlayer(player);
+    this.sessionChanged(false);
+
+    const isShown = state && (await this.store.enter(state, sent));
+    if (!isShown) {
+      await this.persistently(async () => {
+        await this.reload();
+        if (this.store.error) throw this.store.error;
+      });
+    }
+    if (this.state.get().session !== 'joined') {
+      throw new ApiError({ type: 'about:blank', title: 'The browser blocks cookies', status: 0, code: 'no_cookie' });
+    }
+
+    rememberRun(this.state.get().hunt!);
+    void leaveEarlierRuns(this.state.get().hunt!);
+    void this.current?.outbox.flush();
+  }
+
+  private postJoin(join: { code: string; player?: string; dry_run?: boolean }, header = {}) {
+    const params = { path: { hunt: this.hunt }, header };
     return this.persistently(() => body(api.POST('/v1/hunts/{hunt}/join', { params, body: join })));
   }
 

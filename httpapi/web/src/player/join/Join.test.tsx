@@ -129,6 +129,28 @@ test('after the cookies are cleared, the link of the team’s card joins without
   expect(screenText()).toContain('Correct!');
 });
 
+test('a browser that does not keep the cookie of its join is told so', async () => {
+  backend.signedIn = false;
+  await openApp(`join#${JOIN_CODE}`, { clues: [clue('word')] });
+  server.on(JOIN, () => ({ team: backend.team, title: backend.hunt.title, state: backend.changes() }));
+
+  await press('Join team');
+  await advance(5 * SECOND);
+
+  expect(screen.getByRole('alert')).toHaveTextContent(/cookies/);
+  expect(screenText()).not.toContain('The word');
+});
+
+test('if the response to a join lacks the state, the socket brings it', async () => {
+  backend.signedIn = false;
+  await openApp(`join#${JOIN_CODE}`, { clues: [clue('word')] });
+  server.on(JOIN, () => ((backend.signedIn = true), { team: backend.team, title: backend.hunt.title }));
+
+  await press('Join team');
+
+  expect(screenText()).toContain('The word');
+});
+
 describe('the privacy notice', () => {
   const notice = () => textOf(screen.getByRole('region', { name: 'Privacy' }));
 

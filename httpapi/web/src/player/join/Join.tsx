@@ -2,7 +2,7 @@ import { useState, type ReactNode } from 'preact/compat';
 import { setOccasion, t } from '../../i18n';
 import { BrandCover } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
-import { Callout } from '../../ui/Callout';
+import { Alert, Callout } from '../../ui/Callout';
 import { Loading } from '../../ui/Empty';
 import { LanguageMenu } from '../../ui/LanguageMenu';
 import { Mark } from '../../ui/Mark';
@@ -147,6 +147,7 @@ export function Connecting() {
 }
 
 function Cover({ huntTitle, children }: { huntTitle?: string; children: ReactNode }) {
+  const game = useGame();
   const { hunt } = useGameState();
   const title = hunt?.title ?? huntTitle;
   const isTreasureHunt = hunt?.occasion !== 'lesson' && hunt?.occasion !== 'photos';
@@ -159,7 +160,10 @@ function Cover({ huntTitle, children }: { huntTitle?: string; children: ReactNod
         {isTreasureHunt && title && title !== t.common.tagline && <p className="eyebrow">{t.common.tagline}</p>}
         <Title>{title ?? t.common.tagline}</Title>
       </div>
-      <div className="page">{children}</div>
+      <div className="page">
+        {game.lacksCookie && <Alert>{t.errors.no_cookie}</Alert>}
+        {children}
+      </div>
     </main>
   );
 }
