@@ -99,21 +99,28 @@ const wholeStateTimeout = 3 * time.Second
 // wholeState returns what a new socket of a player would send first. It makes one attempt, and returns nil if that
 // fails or the state has several parts. The request has succeeded by then, and the player's socket will retry the read
 // or report its error.
-func (c *call) wholeState(player *access.Session) *rest.Changes {
+func (c *call) wholeState(player *access.Session) (state *rest.Changes) {
 	ctx, cancel := context.WithTimeout(c.Ctx, wholeStateTimeout)
 	defer cancel()
-	stream, err := c.game.Live.OpenState(ctx, player, "")
-	if err != nil {
-		return nil
-	}
-	defer stream.Close()
 
-	var first firstChanges
-	if err := stream.Poll(ctx, &first); err != nil || first.Changes == nil || first.More {
-		return nil
-	}
-	c.hasState = true
-	return c.api.restWholeChanges(first.Changes)
+	// The request is a stranger's, but the team's other phones may wait for this read. It is therefore work of the team.
+	defer admission.Pause(ctx).Resume()
+	team := admission.Party{Holder: player.Holder(), Kind: admission.Team}
+	_ = c.game.Turns.Do(ctx, team, nil, func(ctx context.Context) error {
+		stream, err := c.game.Live.OpenState(ctx, player, "")
+		if err != nil {
+			return err
+		}
+		defer stream.Close()
+
+		var first firstChanges
+		if err = stream.Poll(ctx, &first); err == nil && first.Changes != nil && !first.More {
+			state = c.api.restWholeChanges(first.Changes)
+		}
+		return err
+	})
+	c.hasState = state != nil
+	return state
 }
 
 // nextChanges waits up to pollTimeout for the state to differ from a version.

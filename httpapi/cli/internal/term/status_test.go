@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func text(s string) func(int) string { return func(int) string { return s } }
+func fixed(s string) func(int) string { return func(int) string { return s } }
 
 // startLine returns a started line, and a function that returns what the line has sent since its last call. An erased
 // line is written as "|".
@@ -45,12 +45,12 @@ func TestOnlyATerminalGetsProgress(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l, sent := startLine(t, tty)
-			l.Update(text("a"))
-			l.Update(text("b")) // rate limited
+			l.Update(fixed("a"))
+			l.Update(fixed("b")) // rate limited
 			l.Printf("news\n")
 			time.Sleep(2050 * time.Millisecond)
-			l.Update(text("c"))
-			l.Finish(text("d"))
+			l.Update(fixed("c"))
+			l.Finish(fixed("d"))
 			l.Printf("late")
 			wantSent(t, fmt.Sprint("terminal: ", tty), sent(), want)
 		})

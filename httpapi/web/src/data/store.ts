@@ -263,7 +263,9 @@ export class GameStore {
       this.lacksCookie ||= this.unconfirmed;
       // The team's history may have been erased along with its session.
       const expired = { ...EMPTY, session: 'expired', player: old.player, team: old.team } as const;
-      this.commit(old.team && !this.lacksCookie ? { ...expired, hunt: hunt ?? old.hunt } : { ...this.withoutTeam(), hunt });
+      this.commit(
+        old.team && !this.lacksCookie ? { ...expired, hunt: hunt ?? old.hunt } : { ...this.withoutTeam(), hunt },
+      );
       return undefined;
     } catch (error) {
       this.error = asApiError(error);

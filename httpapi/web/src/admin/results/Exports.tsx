@@ -27,7 +27,13 @@ function noteOn(hunt: Hunt, { division, category }: Selection): string {
   return ofDivision + (category ? ` ${t.ofCategory({ category: categoryTitle(hunt, category) })}` : '');
 }
 
-const sheetFile = (icon: LucideIcon, sheet: Sheet, help: string) => ({ icon, help, sheet, isTable: true, ...workbookOf(sheet) });
+const sheetFile = (icon: LucideIcon, sheet: Sheet, help: string) => ({
+  icon,
+  help,
+  sheet,
+  isTable: true,
+  ...workbookOf(sheet),
+});
 
 export function Exports(selection: Selection) {
   const hunt = useHunt();
@@ -76,7 +82,15 @@ export function Feeds(selection: Selection) {
 
 interface DownloadsProps {
   title: string;
-  files: { icon: LucideIcon; title: string; help: string; name: string; url: string; sheet?: Sheet; isTable?: boolean }[];
+  files: {
+    icon: LucideIcon;
+    title: string;
+    help: string;
+    name: string;
+    url: string;
+    sheet?: Sheet;
+    isTable?: boolean;
+  }[];
 }
 
 /** An archive has a plain link, so that the browser streams it to disk, and shows that progress itself. */
