@@ -35,7 +35,7 @@ async function holdRequests({ page }: Device) {
   /** Opens a path. It takes one round trip for the page, and one for all the files that the page names. */
   async function open(url: string) {
     const navigation = page.goto(url, { waitUntil: 'commit' });
-    await pass(/^GET \/h\//);
+    await pass(/^GET .*\/h\//);
     const html = await (await navigation)!.text();
     const files = html.matchAll(/<(?:script|link rel="stylesheet")[^>]* (?:src|href)="([^"]+)"/g);
     await pass(...[...files].map(([, path]) => new RegExp(`^GET ${path}$`)));
@@ -51,8 +51,8 @@ async function holdRequests({ page }: Device) {
   return { pass, open, expectCluesAfter };
 }
 
-const SESSION = /^GET \/v1\/whoami$/;
-const HUNT = /^GET \/v1\/hunts\/\w+$/;
+const SESSION = /^GET .*\/v1\/whoami$/;
+const HUNT = /^GET .*\/v1\/hunts\/\w+$/;
 const JOIN = /^POST .*\/join$/;
 const REGISTER = /^POST .*\/teams$/;
 const OTHER_RUN = /^POST .*\/runs:find$/;

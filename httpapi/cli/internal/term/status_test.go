@@ -18,6 +18,7 @@ func startLine(t *testing.T, tty bool) (*StatusLine, func() string) {
 	var out bytes.Buffer
 	l := NewStatusLine(&Screen{Out: &out, TTY: tty})
 	l.Start(t.Context())
+	time.Sleep(RedrawEvery / 2) // so that no step of a test coincides with a tick
 	t.Cleanup(func() {
 		l.Stop()
 		time.Sleep(RedrawEvery)
@@ -48,7 +49,7 @@ func TestOnlyATerminalGetsProgress(t *testing.T) {
 			l.Update(fixed("a"))
 			l.Update(fixed("b")) // rate limited
 			l.Printf("news\n")
-			time.Sleep(2050 * time.Millisecond)
+			time.Sleep(2 * time.Second)
 			l.Update(fixed("c"))
 			l.Finish(fixed("d"))
 			l.Printf("late")
