@@ -116,7 +116,7 @@ BINDIR = $(DESTDIR)$(if $(PREFIX),$(PREFIX)/bin,$(GO_BINDIR))
 
 install: toolchain web ## install cairn with its pages where "go install" does, or in PREFIX/bin
 	@echo "==> Building cairn"
-	@.ci/build.sh -ldflags=-w -o "$(BINDIR)/cairn" .
+	@.ci/build.sh -ldflags=-s -o "$(BINDIR)/cairn" .
 	@echo "Installed $(BINDIR)/cairn"
 	@[ "$$(command -v cairn)" = "$(BINDIR)/cairn" ] || [ -n "$(DESTDIR)" ] || echo "Add $(BINDIR) to your PATH."
 
