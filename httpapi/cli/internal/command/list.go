@@ -48,6 +48,8 @@ func readList(
 	field := rowsField(op.Out)
 	pageRows := page.FieldByIndex(field.Index)
 	rows := reflect.MakeSlice(field.Type, 0, 0)
+	status := term.StatusOf(ctx)
+	defer status.Clear()
 	for read := 0; ; {
 		size.SetInt(rest.MaxPage)
 		if limit > 0 {
@@ -78,6 +80,9 @@ func readList(
 			return fsm.Errorf(fsm.Internal, "pagination does not advance: the server repeated a page token")
 		}
 		token.SetString(next)
+		if part == nil {
+			status.Update(func(int) string { return "Read " + term.Count(read, "row") })
+		}
 	}
 }
 
