@@ -81,7 +81,7 @@ func TestSlowCommandsShowProgress(t *testing.T) {
 			node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				<-progressShown
 				w.Header().Set("Content-Type", "application/json")
-				io.WriteString(w, "{}")
+				io.WriteString(w, `{"done": true}`) // or a reset would go on
 			}))
 			defer node.Close()
 
