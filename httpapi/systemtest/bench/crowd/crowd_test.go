@@ -277,9 +277,10 @@ func TestRequestsOfTheApp(t *testing.T) {
 	}
 	occasion("teammate")
 
+	// This closes a connection, so it precedes the graph's request, which ends in the background.
+	r.checkConnections(p)
 	p.ShowLeaderboard()
 	occasion("leaderboard")
-	r.checkConnections(p)
 
 	newcomer := c.NewPhone(Hunt)
 	if newcomer.Register("Herons", "springfield-potters") == nil {
