@@ -30,6 +30,8 @@ has no clue left. It fails if a verdict is wrong, or if a phone lacks any part o
 const (
 	// phonesWarmup is short, because it uses up clues. The phones are at their leaders from the start.
 	phonesWarmup = 2 * time.Second
+	// consoleSetup lets the consoles load before the quota applies, as an organizer opens the page before the start.
+	consoleSetup = 4 * time.Second
 	// minMeasurement is the least time that the teams' clues must last after the warm-up.
 	minMeasurement = 2 * time.Second
 
@@ -72,6 +74,7 @@ func (b *limitedBed) saturateWithPhones(ctx context.Context, name string, d time
 		return s, err
 	}
 	defer day.Stop()
+	delay.Sleep(ctx, consoleSetup)
 
 	var measured time.Duration
 	measure := func() {

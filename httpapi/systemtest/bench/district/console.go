@@ -23,8 +23,9 @@ type console struct {
 	client  *client.Client
 	hunt    fsm.HuntID
 	queries []*query
+	close   func() // ends run
 
-	// What the tab shows includes all play until these times. Both begin with the time at which it was opened.
+	// What the tab shows includes all play until these times.
 	gridAt, leaderboardAt atomic.Pointer[time.Time]
 }
 
@@ -105,9 +106,14 @@ func newConsole(day *Day, via *client.Client, hunt fsm.HuntID) *console {
 		q.wake = make(chan struct{}, 1)
 	}
 	c := &console{day: day, client: via, hunt: hunt, queries: queries}
+	c.resetAges()
+	return c
+}
+
+// resetAges is called when play begins. Until then, even an old read is current.
+func (c *console) resetAges() {
 	c.gridAt.Store(new(time.Now()))
 	c.leaderboardAt.Store(new(time.Now()))
-	return c
 }
 
 // run follows the hunt's events and keeps the queries current, until ctx ends.

@@ -45,7 +45,7 @@ func (o *owner) signUp(ctx context.Context, admin *client.Client, name string) e
 	return nil
 }
 
-// openHunt creates a hunt, and returns once its phones have joined.
+// openHunt creates a hunt, and returns once its phones have joined. It then opens the console.
 func (o *owner) openHunt(ctx context.Context) error {
 	o.created++
 	id := fsm.HuntID(fmt.Sprint("lesson-", o.created))
@@ -68,6 +68,12 @@ func (o *owner) openHunt(ctx context.Context) error {
 			return err
 		}
 	}
+
+	tab := newConsole(o.day, o.client, hunt)
+	watching, stop := context.WithCancel(o.day.work)
+	tab.close = stop
+	o.console.Store(tab)
+	o.day.running.Go(func() { tab.run(watching) })
 	return nil
 }
 
@@ -114,9 +120,10 @@ func (o *owner) play(ctx context.Context, d time.Duration, ahead float64) {
 		o.phones.PlayFlatOut(o.script, watchers)
 	}
 
-	tab := newConsole(o.day, o.client, o.hunt)
-	o.console.Store(tab)
+	tab := o.console.Load()
+	tab.resetAges()
 	defer o.console.Store(nil)
+	defer tab.close()
 	repeat := func(operation string, interval time.Duration, ahead float64, do func(context.Context) error) {
 		for wait := remainder(interval, ahead); delay.Sleep(ctx, wait); wait = interval {
 			o.day.count(ctx, operation, do(ctx))
@@ -126,7 +133,6 @@ func (o *owner) play(ctx context.Context, d time.Duration, ahead float64) {
 
 	// The thirds keep an owner's notices, edits and deletions apart.
 	var work sync.WaitGroup
-	work.Go(func() { tab.run(ctx) })
 	work.Go(func() { repeat("notice", noticeInterval, ahead+1.0/3, o.sendNotice) })
 	work.Go(func() { repeat("edit", editInterval, ahead+2.0/3, o.edit) })
 	work.Wait()
