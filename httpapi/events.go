@@ -184,8 +184,12 @@ func (w *eventWriter) Reset()                   { w.send(rest.EventReset, rest.R
 func (w *eventWriter) Team(e *view.Entry)       { w.send(rest.EventTeam, show.EventOf(e)) }
 func (w *eventWriter) Notice(n *notices.Notice) { w.send(rest.EventNotice, restNotice(n)) }
 
-func (w *eventWriter) ResetStaff() {
-	w.send(rest.EventReset, rest.ResetEvent{Types: []string{rest.EventSubmission, rest.EventProgress, rest.EventInbox}})
+func (w *eventWriter) ResetStaff(inbox bool) {
+	types := []string{rest.EventSubmission, rest.EventProgress}
+	if inbox {
+		types = append(types, rest.EventInbox)
+	}
+	w.send(rest.EventReset, rest.ResetEvent{Types: types})
 }
 
 func (w *eventWriter) Inbox(team fsm.TeamID) { w.send(rest.EventInbox, rest.InboxEvent{Team: team}) }

@@ -89,7 +89,7 @@ type OutdatedEvent struct {
 // ResetEvent reports that events were omitted, so that the client must read the state again. While a hunt with over
 // 64 teams has more than 200 changes a second, staff get a reset every few seconds instead of an event for each change.
 type ResetEvent struct {
-	Types []string `json:"types,omitempty"` // only events of these types were omitted; absent if any may have been
+	Types []string `json:"types,omitempty"` // it stands only for events of these types; absent if it stands for any
 }
 
 // SubmissionEvent reports any team's submission to an organizer.

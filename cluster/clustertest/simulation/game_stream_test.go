@@ -34,7 +34,7 @@ func (r *recorder) Team(e *view.Entry) {
 	r.update(func() { r.entries = append(r.entries, *e) })
 }
 func (r *recorder) Reset()                               { r.update(func() { r.resets++ }) }
-func (r *recorder) ResetStaff()                          { r.Reset() }
+func (r *recorder) ResetStaff(bool)                      { r.Reset() }
 func (*recorder) Hunt(uint64, string, bool)              {}
 func (*recorder) Progress(live.Progress)                 {}
 func (*recorder) Inbox(fsm.TeamID)                       {}

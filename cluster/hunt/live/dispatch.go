@@ -194,7 +194,7 @@ func (h *Hub) planGap(w *watchedHunt, c *engine.Changes, topic engine.Topic) {
 	case topic.Home:
 		h.plan(w, c).notices = true
 	case topic.Team == "": // the topic of all teams, whose events cannot be read again
-		w.staff.following(w.judges).omitStaffEvents()
+		w.staff.following(w.judges).omitStaffEvents(true)
 	case team != nil:
 		team.clues.invalidate()
 		if team.invalidateStates(); team.hasEventStreams() {

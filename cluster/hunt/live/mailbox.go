@@ -81,7 +81,7 @@ type delivery struct {
 	omitted bool         // events are missing, or events that were sent may be wrong
 	err     error        // the stream must end
 
-	omittedOfStaff bool // submissions, progress or changes of the inbox are missing
+	omittedPlay, omittedInbox bool // see Sink.ResetStaff
 }
 
 type teamEntry struct {

@@ -25,6 +25,9 @@ const (
 	// up to firstPauseIntervals refresh intervals, and doubles while the hunt stays busy, up to maxPause.
 	firstPauseIntervals = 4
 	maxPause            = time.Minute
+
+	// A read of the inbox asks every partition too, and seldom differs. So only one in inboxEvery resets names it.
+	inboxEvery = 3
 )
 
 // staffFeed is the state of a node's subscription to all teams of a hunt. Hub.mu guards it.
@@ -77,12 +80,13 @@ func (h *Hub) chargeStaff(w *watchedHunt) {
 }
 
 // pauseStaff sends the resets of a pause, and then subscribes again. A subscription begins with a gap, whose reset
-// covers the last interval.
+// covers the rest of the pause.
 func (h *Hub) pauseStaff(ctx context.Context, w *watchedHunt, interval time.Duration, end time.Time) {
-	for waited := true; waited && time.Now().Before(end); waited = delay.Sleep(ctx, interval) {
+	for n := 1; ctx.Err() == nil && time.Now().Before(end); n++ {
 		h.mu.Lock()
-		w.judges.omitStaffEvents()
+		w.judges.omitStaffEvents(n%inboxEvery == 0)
 		h.mu.Unlock()
+		delay.Sleep(ctx, interval)
 	}
 
 	h.mu.Lock()
@@ -94,8 +98,12 @@ func (h *Hub) pauseStaff(ctx context.Context, w *watchedHunt, interval time.Dura
 	}
 }
 
-func (set streamSet) omitStaffEvents() {
+// omitStaffEvents makes each stream call Sink.ResetStaff.
+func (set streamSet) omitStaffEvents(inbox bool) {
 	for s := range set {
-		s.mailbox.update(func(d *delivery) { d.omittedOfStaff = true })
+		s.mailbox.update(func(d *delivery) {
+			d.omittedPlay = true
+			d.omittedInbox = d.omittedInbox || inbox
+		})
 	}
 }

@@ -33,8 +33,8 @@ const (
 type Sink interface {
 	// Reset reports that events were omitted, so the client must read everything again.
 	Reset()
-	// ResetStaff reports that only calls of Submission, Progress and Inbox were omitted.
-	ResetStaff()
+	// ResetStaff reports that calls of Submission and Progress were omitted, and perhaps also calls of Inbox.
+	ResetStaff(inbox bool)
 	// Hunt reports the hunt's version, at the start, after a change, and when a freeze begins or ends.
 	Hunt(version uint64, state string, frozen bool)
 	// Team reports the next entry in the timeline of the caller's team.
@@ -272,8 +272,8 @@ func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 		s.reset = false
 		s.restored = restored
 		sink.Reset()
-	} else if d.omittedOfStaff {
-		sink.ResetStaff()
+	} else if d.omittedPlay {
+		sink.ResetStaff(d.omittedInbox)
 	}
 	if err := s.pollHunt(ctx, sink); err != nil {
 		return err

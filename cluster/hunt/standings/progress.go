@@ -3,6 +3,7 @@ package standings
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
@@ -147,7 +148,7 @@ func progressRows(
 		ids[i] = key.Team
 	}
 	list, oldest, err := readTeamRows(ids, func(ids []fsm.TeamID) ([][]view.TeamProgress, engine.Staleness, error) {
-		return call.ReadAll(ctx, e, view.Scope{Hunt: h, Now: now}, c, view.ListProgress{Teams: ids})
+		return listProgress(ctx, e, view.Scope{Hunt: h, Now: now}, ids, c)
 	})
 
 	rows = map[fsm.TeamID]*view.TeamProgress{}
@@ -155,6 +156,35 @@ func progressRows(
 		rows[list[i].Team.ID] = &list[i]
 	}
 	return rows, oldest, err
+}
+
+// listProgress asks each partition for the rows of only those teams that it can have, and skips a partition without
+// any. A team is in the slot of its id, or in its hunt's home.
+func listProgress(
+	ctx context.Context, e engine.Engine, scope view.Scope, teams []fsm.TeamID, c engine.Consistency,
+) (lists [][]view.TeamProgress, oldest engine.Staleness, _ error) {
+	home := e.Metadata().State().Layout(scope.Hunt).Home
+
+	var mu sync.Mutex
+	err := e.Scatter(ctx, scope.Hunt, c, func(slots fsm.Range, read engine.ReadFunc) error {
+		own := slices.DeleteFunc(slices.Clone(teams), func(id fsm.TeamID) bool {
+			return !slots.Contains(home) && !slots.Contains(fsm.SlotOf(scope.Hunt.ID, id))
+		})
+		if len(own) == 0 {
+			return nil
+		}
+		rows, age, err := call.Read(read, scope, view.ListProgress{Teams: own})
+		if err != nil {
+			return err
+		}
+
+		mu.Lock()
+		defer mu.Unlock()
+		lists = append(lists, rows)
+		oldest = max(oldest, age)
+		return nil
+	})
+	return lists, oldest, err
 }
 
 // readTeamRows returns the rows that read finds in all partitions, in no particular order.

@@ -30,6 +30,10 @@ const (
 	// feedInterval is the minimum time between a subscriber's polls of one partition, and between its
 	// updates. It bounds their rate when busy, and delays neither a first change nor a backlog.
 	feedInterval = 50 * time.Millisecond
+	// A hunt that has spread changes in every partition, and polls at feedInterval would take a call for nearly each
+	// change. So a partition with only such topics is polled less often: once in spreadPoll for each partition of
+	// the cluster, and at least once in maxSpreadPoll.
+	spreadPoll, maxSpreadPoll = 30 * time.Millisecond, 1500 * time.Millisecond
 	// feedTimeout is how long a subscriber searches for a leader before it reports an error. It
 	// allows for a paused leader, which takes rpc.AttemptTimeout to detect, and for an election.
 	feedTimeout = 10 * time.Second
@@ -59,6 +63,7 @@ type source struct {
 	topics         topicSet      // true once a gap has been handled
 	added, removed topicSet      // changes of topics that the session has not been sent yet
 	dirty          chan struct{} // capacity 1; signaled when added or removed has grown
+	grown          chan struct{} // capacity 1; signaled when topics has grown
 
 	handling sync.Mutex // keeps the calls of handle sequential
 }
@@ -163,6 +168,7 @@ func (s *subscription) assign(st *controller.State, t engine.Topic) {
 				group:   rpc.GroupOf(id),
 				stop:    stop,
 				dirty:   make(chan struct{}, 1),
+				grown:   make(chan struct{}, 1),
 				topics:  topicSet{},
 				added:   topicSet{},
 				removed: topicSet{},
@@ -175,6 +181,7 @@ func (s *subscription) assign(st *controller.State, t engine.Topic) {
 			src.topics[t] = false
 			src.added[t] = true
 			delete(src.removed, t)
+			signal(src.grown)
 			signal(src.dirty)
 		}
 	}
@@ -279,7 +286,7 @@ func (src *source) follow(ctx context.Context) {
 
 func (src *source) poll(ctx context.Context, session subscribeResponse) error {
 	for ctx.Err() == nil {
-		next := time.Now().Add(feedInterval)
+		began := time.Now()
 		resp, err := pollMethod.Await(ctx, src.sub.client.router, session.Node, src.group, pollRequest{session.Session})
 		if err != nil {
 			return err
@@ -288,10 +295,42 @@ func (src *source) poll(ctx context.Context, session subscribeResponse) error {
 			return err
 		}
 		if len(resp.Changes) < maxFeedBatch {
-			delay.Sleep(ctx, time.Until(next))
+			src.awaitNextPoll(ctx, began)
 		}
 	}
 	return ctx.Err()
+}
+
+// awaitNextPoll blocks until the interval has passed since the last poll began, or ctx ends. A new topic can shorten
+// the interval.
+func (src *source) awaitNextPoll(ctx context.Context, began time.Time) {
+	for {
+		wait := src.pollInterval() - time.Since(began)
+		if wait <= 0 {
+			return
+		}
+		select {
+		case <-src.grown:
+		case <-time.After(wait):
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// pollInterval returns the minimum time between two polls; see spreadPoll.
+func (src *source) pollInterval() time.Duration {
+	s := src.sub
+	st := s.client.set.conf.Meta.State()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for t := range src.topics {
+		if t.Team != "" || t.Home || st.Layout(t.Hunt).Small {
+			return feedInterval
+		}
+	}
+	return min(max(time.Duration(st.PartitionCount())*spreadPoll, feedInterval), maxSpreadPoll)
 }
 
 // sendUpdates sends the source's added and removed topics to the session, and reports a gap for each added topic. It
