@@ -2,6 +2,7 @@ package features
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -31,7 +32,7 @@ type object = map[string]any
 
 // readOperations learns from the node's OpenAPI document which operations and parameters the build has.
 func (s *Session) readOperations(ctx context.Context) error {
-	body, err := s.send(ctx, rest.GetOpenAPI.Operation, client.Request{})
+	body, err := s.send(ctx, rest.GetOpenAPI.Operation, "", client.Request{})
 	if err != nil {
 		return err
 	}
@@ -67,7 +68,7 @@ func (s *Session) call(ctx context.Context, step Step, i int) (map[string][]stri
 
 	kept := map[string][]string{}
 	for {
-		body, err := s.send(ctx, step.op, req)
+		body, err := s.send(ctx, step.op, s.expand(step.token, i), req)
 		switch {
 		case err != nil:
 			return nil, err
@@ -140,9 +141,9 @@ func (s *Session) request(step Step, i int) (client.Request, error) {
 	return req, err
 }
 
-// send returns the body of a successful response. The caller is an admin.
-func (s *Session) send(ctx context.Context, op *rest.Operation, req client.Request) ([]byte, error) {
-	c, err := client.New(s.cluster.RunningURLs(), s.cluster.AdminToken())
+// send returns the body of a successful response. Without a token, it sends the admin's.
+func (s *Session) send(ctx context.Context, op *rest.Operation, token string, req client.Request) ([]byte, error) {
+	c, err := client.New(s.cluster.RunningURLs(), cmp.Or(token, s.cluster.AdminToken()))
 	if err != nil {
 		return nil, err
 	}

@@ -24,8 +24,10 @@ var photos = Scenario{
 		in.files["poster.jpg"] = in.photo()
 	},
 	Steps: slices.Concat(addTeams, []Step{
-		api(rest.UploadMedia, "team=$team").each("team").body("@$i.jpg").keep("media", "id"),
-		api(rest.SubmitGuess).each("team").body(`{"clue": "pose", "media": "$media", "album": true, "shared": true}`).needed(),
+		api(rest.RotateTeamToken).each("team").keep("token", "token"),
+		api(rest.UploadMedia).each("team").asTeam().body("@$i.jpg").keep("media", "id"),
+		api(rest.SubmitGuess).each("team").asTeam().
+			body(`{"clue": "pose", "media": "$media", "album": true, "shared": true}`).needed(),
 		api(rest.ListInbox).keep("item", "inbox.id"),
 		api(rest.AcceptPhoto).each("item").body("{}").needed(),
 		api(rest.DownloadSharedPhoto, "thumbnail=true").each("media").atOnce().needed(),

@@ -296,10 +296,10 @@ var trail = Scenario{
 	},
 	Steps: slices.Concat(createHunt, []Step{
 		api(rest.CreateTeam).each("name").body(`{"name": "$name", "check_name": true}`).
-			keep("team", "team.id").keep("join_code", "team.join_code"),
+			keep("team", "team.id").keep("join_code", "team.join_code").keep("token", "token"),
 		api(rest.JoinTeam).each("team"),
-		api(rest.StartClock).each("team").body("{}").needed(),
-		api(rest.BuyClue).each("team").body(`{"clue": "c1"}`),
+		api(rest.StartClock).each("team").asTeam().body("{}").needed(),
+		api(rest.BuyClue).each("team").asTeam().body(`{"clue": "c1"}`),
 		api(rest.FindRun).body(`{"join_code": "$join_code"}`),
 		api(rest.FindHunt),
 		api(rest.GetVisits),

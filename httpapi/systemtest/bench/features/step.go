@@ -36,6 +36,7 @@ type Step struct {
 	command string // arguments of cairn, separated by spaces
 	action  func(context.Context, *Session) error
 
+	token    string            // the default is the admin's token
 	over     string            // the step is repeated for each value of this name
 	parallel bool              // all repetitions are sent at once
 	onePage  bool              // the default is to follow next_page_token to the end
@@ -74,6 +75,12 @@ func (s Step) needed() Step {
 
 func (s Step) body(content string) Step {
 	s.content = content
+	return s
+}
+
+// asTeam sends each repetition with its value of $token.
+func (s Step) asTeam() Step {
+	s.token = "$token"
 	return s
 }
 

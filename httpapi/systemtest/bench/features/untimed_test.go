@@ -6,7 +6,7 @@ var untimed = map[string]string{
 		getHuntSchema, getOpenAPI, checkLiveness, checkReadiness, listTemplates, whoAmI, signIn, signOut,
 		getIdentityProvider, getSite, updateSite, getDefaultQuota, updateDefaultQuota, updateOwner, inviteOwner,
 		acceptInvitation, attachInvitation, inviteColleague, revokeColleague, createJudge, revokeJudge, createDisplay,
-		revokeDisplay, revokeToken, createWebhook, deleteWebhook, takeOverWebhook, replaceJoinCode, rotateTeamToken,
+		revokeDisplay, revokeToken, createWebhook, deleteWebhook, takeOverWebhook, replaceJoinCode,
 		getCluePage, setPageState, previewPage, confirmPack, claimInboxItem, releaseInboxItem, hidePhoto, unhidePhoto,
 		deleteMedia, getHuntTime, acceptBackupDestination, finalizeUpgrade, undrainNode, resumePrize,
 		cairn ready, cairn undrain, cairn backup accept, cairn operator finalize, cairn owner quota, cairn token create,
