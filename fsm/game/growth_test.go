@@ -218,6 +218,26 @@ func TestLongSpreadRoutes(t *testing.T) {
 	}
 }
 
+// A phone gets its team's order as a fixed route, in which the stops have other positions than in the rules.
+func TestPhoneFollowsASpreadRoute(t *testing.T) {
+	const stations = 5
+	m := spreadHunt(t, stations, stations, true)
+	var names []ClueNames
+	for _, c := range spreadRules(upTo(stations)...).Clues {
+		names = append(names, ClueNames{ID: c.ID})
+	}
+
+	for i := range stations {
+		checkpoint := must(m.of("h", 1).GetCheckpoint(GetCheckpoint{Team: benchTeam(i)}))
+		fork := must(NewFork(checkpoint.State, names))
+
+		phone, server := fork.Team().Clues, checkpoint.Team.Clues
+		if len(phone) != 1 || phone[0].ID != server[0].ID {
+			t.Errorf("team %d has %+v on its phone, and %+v on the server", i, phone, server)
+		}
+	}
+}
+
 // firstStopGuess creates a hunt with a spread route and one team. It returns a function that makes a further wrong
 // guess at the first stop.
 func firstStopGuess(t testing.TB, stations int) (guess func()) {
