@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -16,6 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/delay"
+	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -66,6 +67,10 @@ func (s *Session) call(ctx context.Context, step Step, i int) (map[string][]stri
 		return nil, err
 	}
 
+	if step.op.Batch {
+		return nil, s.sendBatch(ctx, step.op, req)
+	}
+
 	kept := map[string][]string{}
 	for {
 		body, err := s.send(ctx, step.op, s.expand(step.token, i), req)
@@ -74,8 +79,6 @@ func (s *Session) call(ctx context.Context, step Step, i int) (map[string][]stri
 			return nil, err
 		case step.file != "":
 			return nil, os.WriteFile(filepath.Join(s.dir, step.file), body, 0o600)
-		case step.op.Batch:
-			return nil, firstLineError(body)
 		}
 
 		if len(step.kept) > 0 {
@@ -159,12 +162,32 @@ func (s *Session) send(ctx context.Context, op *rest.Operation, token string, re
 	return body, err
 }
 
+// sendBatch repeats a batch while a line fails for a transient reason, as when the node is loading a large hunt.
+func (s *Session) sendBatch(ctx context.Context, op *rest.Operation, req client.Request) error {
+	for began := time.Now(); ; {
+		results, err := s.send(ctx, op, "", req)
+		if err != nil {
+			return err
+		}
+		err = firstLineError(results)
+		mayRetry := err != nil && fsm.KindOf(err).Info().Transient && time.Since(began) < giveUp
+		if !mayRetry || !delay.Sleep(ctx, time.Second) {
+			return err
+		}
+	}
+}
+
 // firstLineError returns the error of the first line of a batch that has failed.
 func firstLineError(results []byte) error {
 	for line := range bytes.Lines(results) {
-		if bytes.Contains(line, []byte(`"error":{`)) {
-			return errors.New(string(line))
+		if !bytes.Contains(line, []byte(`"error":{`)) {
+			continue
 		}
+		var result struct{ Error rest.Problem }
+		if err := json.Unmarshal(line, &result); err != nil {
+			return err
+		}
+		return client.ProblemError(&result.Error)
 	}
 	return nil
 }
