@@ -103,7 +103,7 @@ func (c *call) wholeState(player *access.Session) (state *rest.Changes) {
 	ctx, cancel := context.WithTimeout(c.Ctx, wholeStateTimeout)
 	defer cancel()
 
-	// The request is a stranger's, but the team's other phones may wait for this read. It is therefore work of the team.
+	// The request is a stranger's, but the team's other phones may wait for this read. So it is the team's work.
 	defer admission.Pause(ctx).Resume()
 	team := admission.Party{Holder: player.Holder(), Kind: admission.Team}
 	_ = c.game.Turns.Do(ctx, team, nil, func(ctx context.Context) error {

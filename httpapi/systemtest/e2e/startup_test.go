@@ -26,6 +26,7 @@ func TestInitializersDoLittle(t *testing.T) {
 		total += bytes
 	}
 	if total == 0 || total > initBudget {
-		t.Errorf("initializers allocate %d bytes, at most %d: use lazyregexp or sync.OnceValue\n%s", total, initBudget, out)
+		t.Errorf("initializers allocate %d bytes, at most %d: use lazyregexp or sync.OnceValue\n%s",
+			total, initBudget, out)
 	}
 }

@@ -46,6 +46,11 @@ test('a solve among 200 open clues sends only what has changed', async ({ cluste
   const phone = await device('many');
   const received: number[] = [];
   phone.page.on('websocket', (socket) => socket.on('framereceived', ({ payload }) => received.push(payload.length)));
+
+  // The state must come on the socket, and not with the join.
+  await phone.page.route('**/v1/hunts/*/join', (route) =>
+    route.continue({ headers: { ...route.request().headers(), 'cairn-state': 'false' } }),
+  );
   await join(phone, 'many', code);
   await expect(phone.page.getByRole('main').getByRole('listitem')).toHaveCount(200);
   expect(Math.max(...received.splice(0))).toBeLessThan(40_000);

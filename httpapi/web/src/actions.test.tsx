@@ -147,8 +147,9 @@ test.each(ACTIONS)('$name', async (action) => {
   expect(requests.keys, 'requests during a slow response').toHaveLength(1);
   expect(newConfirmations()).toEqual([]);
   expect(leavingAsks(), 'leaving asks').toBe(!action.isQueued);
-  const hasFrame = !!document.querySelector('.snackbars'); // the pages for signing in have only their busy button
-  if (hasFrame) expect(textOf(document.querySelector('.working')!), 'the progress').toMatch(/^Working… 0:0[12]$/);
+  const isInConsole = !!document.querySelector('.snackbars'); // other pages have only their busy button
+  const progress = [...document.querySelectorAll('.working')].map(textOf).join();
+  expect(progress, 'the progress').toMatch(isInConsole ? /^Working… 0:0[12]$/ : /^$/);
 
   // A lost response is no failure and no success. The player app first tries again by itself.
   slow.resolve();
