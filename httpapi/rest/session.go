@@ -109,7 +109,7 @@ type Joined struct {
 	Language  string   `json:"language,omitempty"`  // the one that was chosen for this response
 	Brand     Brand    `json:"brand,omitzero"`      // absent if the hunt has Cairn's look
 
-	// State is the team's whole state, if Cairn-State asks for it. It is absent after a dry run, and if it cannot be
+	// State is the team's whole state, if a header asks for it. It is absent after a dry run, and if it cannot be
 	// read at once. A socket then brings it.
 	State *Changes `json:"state,omitempty"`
 }
