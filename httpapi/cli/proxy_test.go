@@ -75,6 +75,11 @@ func TestRedirect(t *testing.T) {
 func TestRedirectedStream(t *testing.T) {
 	for _, status := range []int{http.StatusMovedPermanently, http.StatusPermanentRedirect} {
 		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/v1/hunts/maze" {
+				w.Header().Set("Content-Type", "application/json")
+				w.Write([]byte(`{"id":"maze"}`))
+				return
+			}
 			if r.Method == "GET" {
 				w.WriteHeader(http.StatusMethodNotAllowed)
 				return
