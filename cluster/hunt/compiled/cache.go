@@ -87,10 +87,13 @@ func (c *Cache) Compile(ctx context.Context, st *controller.State, entry catalog
 	return c.load(ctx, doc, doc.compile)
 }
 
-// CompileFrom is Compile for a caller that has the entry's document, because it has just stored that.
-func (c *Cache) CompileFrom(ctx context.Context, entry catalog.Hunt, raw []byte) (*Hunt, error) {
+// CompileFrom is Compile for a caller that has the entry's document, because it has just stored that. parsed is nil,
+// or what document.ParseStored has returned for raw. The hunt takes it over, so the caller must not use it again.
+func (c *Cache) CompileFrom(
+	ctx context.Context, entry catalog.Hunt, raw []byte, parsed *document.Document,
+) (*Hunt, error) {
 	cached := func() *Hunt { return c.cached(entry) }
-	compile := func(context.Context) (*Hunt, error) { return c.compile(entry, raw) }
+	compile := func(context.Context) (*Hunt, error) { return c.compile(entry, raw, parsed) }
 	return load(ctx, c.leases, entry.Tenant(), cached, compile)
 }
 
@@ -98,7 +101,7 @@ func (c *Cache) CompileFrom(ctx context.Context, entry catalog.Hunt, raw []byte)
 // the wait for a lease, the error is engine.ErrDocumentUnavailable. Any other error is about the document.
 func (c *Cache) CompileUncached(ctx context.Context, entry catalog.Hunt, raw []byte) (*Hunt, error) {
 	uncached := func() *Hunt { return nil }
-	read := func(context.Context) (*Hunt, error) { return compile(entry, raw) }
+	read := func(context.Context) (*Hunt, error) { return compile(entry, raw, nil) }
 	return load(ctx, c.leases, entry.Tenant(), uncached, read)
 }
 
@@ -108,8 +111,8 @@ func (c *Cache) load(ctx context.Context, doc *source, compile reader[Hunt]) (*H
 }
 
 // compile compiles a hunt and caches it. It requires a lease.
-func (c *Cache) compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
-	h, err := compile(entry, raw)
+func (c *Cache) compile(entry catalog.Hunt, raw []byte, parsed *document.Document) (*Hunt, error) {
+	h, err := compile(entry, raw, parsed)
 	if err != nil {
 		return nil, errUnreadable(entry, err)
 	}

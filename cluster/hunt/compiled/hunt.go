@@ -125,11 +125,12 @@ func Started(h *catalog.Hunt, startsAt, now fsm.Time, played bool) bool {
 		(state == rules.Open || played || h.Transitioned > max(startsAt, h.Created))
 }
 
-// compile parses a stored document, and derives what requests and partitions need of it.
-func compile(entry catalog.Hunt, raw []byte) (*Hunt, error) {
-	doc, err := document.ParseStored(raw)
-	if err != nil {
-		return nil, err
+// compile derives what requests and partitions need of a stored document. If doc is nil, it parses raw.
+func compile(entry catalog.Hunt, raw []byte, doc *document.Document) (_ *Hunt, err error) {
+	if doc == nil {
+		if doc, err = document.ParseStored(raw); err != nil {
+			return nil, err
+		}
 	}
 	doc.Series = entry.Run.Series
 

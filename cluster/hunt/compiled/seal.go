@@ -58,5 +58,5 @@ func Open(c *atrest.Cipher, entry catalog.Hunt, stored []byte) (*Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
-	return compile(entry, raw)
+	return compile(entry, raw, nil)
 }

@@ -69,7 +69,7 @@ func (s *source) compile(ctx context.Context) (*Hunt, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.cache.compile(s.entry, raw)
+	return s.cache.compile(s.entry, raw, nil)
 }
 
 // Document returns a hunt's JSON without compiling it.

@@ -50,7 +50,23 @@ func ParseYAML(data []byte) (*Document, error) {
 //
 // The error is Internal, because the request that needs the document is not at fault.
 func ParseStored(data []byte) (*Document, error) {
-	d, err := parse(context.Background(), data, readStoredJSON, reading{unstated: FirstDefaults, stored: true})
+	return parseStored(data, reading{unstated: FirstDefaults, stored: true})
+}
+
+// RereadStored is ParseStored for bytes that this program has parsed before. It skips the validation, which takes about
+// half of the time.
+func RereadStored(data []byte) (*Document, error) {
+	return parseStored(data, reading{unstated: FirstDefaults, validated: true})
+}
+
+// Reread returns another copy of a document that ParseEdit has accepted with the same defaults. Like RereadStored, it
+// skips the validation.
+func (unstated Defaults) Reread(ctx context.Context, data []byte) (*Document, error) {
+	return parse(ctx, data, readJSON, reading{unstated: unstated, validated: true})
+}
+
+func parseStored(data []byte, r reading) (*Document, error) {
+	d, err := parse(context.Background(), data, readStoredJSON, r)
 	if err != nil {
 		// Wrapping would keep the kind Invalid, and show the problems, which quote answers, to the client.
 		return nil, errors.New("parse the stored hunt: " + err.Error())
@@ -79,8 +95,9 @@ type treeReader func(context.Context, []byte) (*node, *Problem)
 
 // reading is what a document's source does not say about it.
 type reading struct {
-	unstated Defaults // applies if the document states no version; 0 is LatestDefaults
-	stored   bool     // see Document.validate
+	unstated  Defaults // applies if the document states no version; 0 is LatestDefaults
+	stored    bool     // see Document.validate
+	validated bool     // the same source has passed the validation, which never modifies a document
 }
 
 // parse decodes and validates a document.
@@ -123,7 +140,7 @@ func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, erro
 // decode reads a tree and validates the result. The error lists the problems of both steps.
 func decode(ctx context.Context, root *node, r reading) (*Document, error) {
 	d, problems := readDocument(root, r.unstated)
-	if root.kind == objectNode {
+	if root.kind == objectNode && !r.validated {
 		for _, p := range d.validate(ctx, r.stored) {
 			// A value that could not be read is left zero, so a second problem with it is only a consequence. A cycle
 			// is the exception: an invalid part of a condition counts as satisfied, and so cannot cause one.

@@ -73,7 +73,7 @@ func (e *Editor) put(
 		return nil, err
 	}
 
-	h, err := e.compileCommitted(ctx, *res.Hunt, p.Stored)
+	h, err := e.compileCommitted(ctx, *res.Hunt, p.Stored, p.doc)
 	if err == nil {
 		_, err = e.Publish(ctx, h)
 	}
@@ -257,7 +257,7 @@ func (e *Editor) SetFreeze(
 	if err != nil {
 		return nil, err
 	}
-	changed, err := e.compileCommitted(ctx, *res.Hunt, h.JSON)
+	changed, err := e.compileCommitted(ctx, *res.Hunt, h.JSON, nil)
 	if err != nil {
 		return nil, err
 	}

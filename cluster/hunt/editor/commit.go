@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -210,9 +211,11 @@ func (e *Editor) Publish(ctx context.Context, h *compiled.Hunt) (*compiled.Hunt,
 	return h, nil
 }
 
-// compileCommitted compiles the result of a change that has been committed. raw is its document.
-func (e *Editor) compileCommitted(ctx context.Context, entry catalog.Hunt, raw []byte) (*compiled.Hunt, error) {
-	h, err := e.cache.CompileFrom(ctx, entry, raw)
+// compileCommitted compiles the result of a change that has been committed. See compiled.Cache.CompileFrom.
+func (e *Editor) compileCommitted(
+	ctx context.Context, entry catalog.Hunt, raw []byte, parsed *document.Document,
+) (*compiled.Hunt, error) {
+	h, err := e.cache.CompileFrom(ctx, entry, raw, parsed)
 	return h, afterCommit(err)
 }
 

@@ -160,7 +160,7 @@ func (e *Editor) create(
 		}
 		return &Result{Hunt: h}, false, nil
 	}
-	h, err := e.compileCommitted(ctx, *res.Hunt, p.Stored)
+	h, err := e.compileCommitted(ctx, *res.Hunt, p.Stored, p.doc)
 	if err != nil {
 		return nil, res.Created, err
 	}

@@ -114,7 +114,7 @@ type Result struct {
 type completeInput struct {
 	Source   []byte
 	ID       fsm.HuntID // replaces the id in Source
-	Previous []byte     // the stored document that is replaced, or nil
+	Previous []byte     // the stored document that is replaced, which the node has compiled; or nil
 	Secret   []byte     // of this hunt only
 	HasTeams *bool      // nil if that has not been read
 	Played   bool       // a team has played; is read with HasTeams
@@ -154,13 +154,14 @@ type completed struct {
 var completeTask = worker.Define("store-hunt", complete)
 
 func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*completed, error) {
-	doc, err := in.parse(ctx)
+	doc, err := in.Defaults.ParseEdit(ctx, in.Source, in.base())
 	if err != nil {
 		return nil, err
 	}
+	in.adapt(doc)
 	var previous *document.Document
 	if in.Previous != nil {
-		if previous, err = document.ParseStored(in.Previous); err != nil {
+		if previous, err = document.RereadStored(in.Previous); err != nil {
 			return nil, err
 		}
 	}
@@ -212,10 +213,11 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 	}
 
 	// The advice is about what the author has written, and not about the generated values.
-	posted, err := in.parse(ctx)
+	posted, err := in.Defaults.Reread(ctx, in.Source)
 	if err != nil {
 		return nil, err
 	}
+	in.adapt(posted)
 	posted.Outdated = outdated
 	posted.DropStaleMarks(previous)
 	errs, warnings := lint.Check(ctx, posted)
@@ -229,25 +231,23 @@ func complete(ctx context.Context, in *completeInput, _ worker.Streams) (*comple
 	}}, nil
 }
 
-// parse parses the posted document. Until an upgrade is finalized, older nodes must be able to read the stored form,
-// so a document that asks for the latest defaults gets those of their values that these nodes know.
-func (in *completeInput) parse(ctx context.Context) (*document.Document, error) {
-	base := in.Previous
+// base returns the stored document from which the posted document was made, or nil.
+func (in *completeInput) base() []byte {
 	if in.Provenance == fromStorage {
-		base = in.Source
+		return in.Source
 	}
-	doc, err := in.Defaults.ParseEdit(ctx, in.Source, base)
-	if err != nil {
-		return nil, err
-	}
+	return in.Previous
+}
 
+// adapt follows the parsing of the posted document. Until an upgrade is finalized, older nodes must be able to read the
+// stored form, so a document that asks for the latest defaults gets those of their values that these nodes know.
+func (in *completeInput) adapt(doc *document.Document) {
 	if in.Provenance != fromClient {
 		doc.AllowMargin()
 	}
 	if in.Level < latestDefaultsLevel {
 		doc.SpellOutDefaults(in.Level)
 	}
-	return doc, nil
 }
 
 // latestDefaultsLevel is the feature level from which a hunt can store document.LatestDefaults.
@@ -283,7 +283,7 @@ func dateEdit(doc, previous *document.Document, in *completeInput) {
 // prepared is a document that is about to be stored.
 type prepared struct {
 	*completed
-	doc      *document.Document // of Stored
+	doc      *document.Document // of Stored; the compiled hunt takes it over after the commit
 	rules    *rules.Hunt
 	salt     [32]byte
 	secret   []byte         // from which its codes are generated
