@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt/access"
@@ -14,6 +15,7 @@ import (
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/controller/catalog"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
@@ -60,6 +62,10 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 	if err != nil && !in.DryRun {
 		return nil, err
 	}
+	startKey, err := requestedStart(c)
+	if err != nil {
+		return nil, err
+	}
 
 	// The route needs no token, so Authorize has opened no session.
 	request := access.Request{Level: permission.Open, Hunt: p.Hunt, Language: c.preferredLanguage()}
@@ -103,11 +109,40 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 			c.cookies().set(teamCookiePrefix+string(p.Hunt), joined.Token)
 			c.adviseNode(c.session.Ref(), joined.Team.ID)
 		}
+		if startKey != "" && out.Team.Clock != nil && out.Team.Clock.State == "ready" {
+			if started, err := startJoined(c, joined, in.Player, startKey); err == nil {
+				out.Team = *started
+			}
+		}
 		if c.R.Header.Get(rest.StateHeader) == "true" {
 			out.State = c.wholeState(c.session.AsPlayer(joined.Team.ID, ""))
 		}
 	}
 	return &out, nil
+}
+
+// requestedStart returns the idempotency key of the start that a join asks for with rest.StartHeader, or "".
+func requestedStart(c *call) (string, error) {
+	key := c.R.Header.Get(rest.StartHeader)
+	if key == "" {
+		return "", nil
+	}
+	return key, pipeline.CheckKey(rest.StartHeader, key)
+}
+
+// joinStartTimeout bounds the time by which startJoined delays a response.
+const joinStartTimeout = 3 * time.Second
+
+// startJoined starts the clock of a team as the player who has just joined it. The join has succeeded even if this
+// fails. The client then finds the clock ready, and gets the error from a start of its own.
+func startJoined(c *call, joined *teams.TeamWithToken, player, key string) (*rest.Team, error) {
+	ctx, cancel := context.WithTimeout(c.Ctx, joinStartTimeout)
+	defer cancel()
+
+	// As with the player's token, the partition rejects the start if the team's tokens have been revoked meanwhile.
+	session := c.session.AsPlayer(joined.Team.ID, "")
+	session.Who().Generation = joined.Team.Generation
+	return c.game.Play.Start(ctx, session, key, &rest.NewStart{Player: player})
 }
 
 // requestedJoin returns the join that a registration asks for with rest.JoinHeader, without its code, or nil.

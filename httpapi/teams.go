@@ -36,6 +36,9 @@ func createTeam(c *call, p rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, e
 	if err != nil {
 		return nil, err
 	}
+	if _, err := requestedStart(c); err != nil { // the join would fail only after the team exists
+		return nil, err
+	}
 
 	header := c.W.Header().Clone()
 	out, err := c.game.Teams.Register(c.Ctx, c.session, teams.Registration{

@@ -106,10 +106,11 @@ const (
 	RestoredHeader   = "Cairn-Restored-At"
 	LanguageHeader   = "Cairn-Language"
 
-	// These two save a phone round trips. They are headers because a node that does not know them ignores them, whereas
+	// These save a phone round trips. They are headers because a node that does not know them ignores them, whereas
 	// it rejects an unknown field or parameter.
 	StateHeader = "Cairn-State" // true asks for Joined.State
 	JoinHeader  = "Cairn-Join"  // asks for TeamCreated.Joined; it has the form of a query, such as player=Ada
+	StartHeader = "Cairn-Start" // asks a join to start the team's clock; it is the idempotency key of that start
 )
 
 // ConfirmParam is the name of the query parameter of a Confirmable operation. Its value is true or false.

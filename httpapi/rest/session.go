@@ -18,7 +18,7 @@ var (
 		Summary:    "Join a team with its join code, and sign the browser in",
 		Doc:        "Failed attempts are rate limited.",
 		Errors:     []fsm.Kind{fsm.Forbidden, fsm.HuntOver},
-		Headers:    []string{StateHeader},
+		Headers:    []string{StateHeader, StartHeader},
 		Idempotent: true,
 		Localized:  true,
 		Sample:     `{"code": "$join_code", "player": "Ada"}`,

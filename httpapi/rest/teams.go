@@ -19,7 +19,7 @@ var (
 		Errors: []fsm.Kind{
 			fsm.Conflict, fsm.KeyReused, fsm.HuntOver, fsm.HuntNotOpen, fsm.BudgetExceeded, game.NameTaken,
 		},
-		Headers:  []string{JoinHeader, StateHeader},
+		Headers:  []string{JoinHeader, StateHeader, StartHeader},
 		Statuses: createdOnce, Keyed: true, Confirmable: true, MaxBody: MaxBody,
 		Sample: `{"name": "The Red Foxes"}`,
 	})

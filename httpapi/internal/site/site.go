@@ -197,6 +197,7 @@ func (s *Site) Wrap(h http.Handler) http.Handler {
 			"Authorization", "Cache-Control", "Cairn-Timeout", "Content-Type", "Idempotency-Key", "If-Match",
 			"If-None-Match", "If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id",
 			rest.LanguageHeader, rest.RestoredHeader, rest.SessionKeyHeader, rest.StateHeader, rest.JoinHeader,
+			rest.StartHeader,
 		},
 		ExposedHeaders: []string{
 			"Accept-Ranges", "Cairn-Staleness", "Content-Disposition", "Content-Range", "Date", "ETag",

@@ -2,6 +2,7 @@ package handlers
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 
 	"cairn/httpapi/internal/apitest"
@@ -45,6 +46,56 @@ func TestJoinWithState(t *testing.T) {
 		rest.StateHeader, "true")
 	if unasked.State != nil || preview.State != nil {
 		t.Errorf("a state without the header: %v; after a dry run: %v", unasked.State, preview.State)
+	}
+}
+
+func TestJoinAndStart(t *testing.T) {
+	s := newServer(t)
+	timed := strings.Replace(clubHunt, `"clues"`, `"clock": {"start": "team"}, "clues"`, 1)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, timed)
+	s.team(t, "club", "owls")
+	code := s.joinCode(t, "club", "owls")
+	join := func(fields string, headers ...string) (joined rest.Joined) {
+		s.must(t, &joined, "POST", "/v1/hunts/club/join", "", `{"code": "`+code+`"`+fields+`}`, headers...)
+		return joined
+	}
+	start := []string{rest.StartHeader, "start-1", rest.StateHeader, "true"}
+
+	// A preview, a malformed key and a start that the rules reject all leave the clock alone.
+	join(`, "dry_run": true`, start...)
+	s.join(t, "club", code, rest.StartHeader, "é").is(t, 400, "a key that is not ASCII")
+	s.must(t, nil, "POST", "/v1/hunts/club/state", apitest.Organizer, `{"state": "paused"}`)
+	if paused := join("", start...); paused.Token == "" || paused.Team.Receipt != "" {
+		t.Errorf("in a pause: %s", asJSON(paused))
+	}
+	s.must(t, nil, "POST", "/v1/hunts/club/state", apitest.Organizer, `{"state": "open"}`)
+	if clock := join("").Team.Clock; clock.State != "ready" {
+		t.Fatalf("the clock is %s before a start", clock.State)
+	}
+
+	// The receipt is that of a start with the same key, which the phone sends if a restore loses this start.
+	joined := join(`, "player": "Ada"`, start...)
+	s.wantSocketState(t, &joined)
+	var repeated rest.Team
+	s.must(t, &repeated, "POST", "/v1/hunts/club/teams/owls/start", joined.Token, "{}", rest.KeyHeader, "start-1")
+	if team := joined.Team; team.Clock.State != "running" || team.Receipt == "" || team.Receipt != repeated.Receipt {
+		t.Errorf("got  %s\nwant %s", asJSON(team), asJSON(repeated))
+	}
+	if teammate := join("", rest.StartHeader, "start-2").Team; asJSON(teammate.Clock) != asJSON(joined.Team.Clock) {
+		t.Errorf("after a teammate has joined, the clock is %s", asJSON(teammate.Clock))
+	}
+
+	// A malformed key must not leave a team behind.
+	register := func(key string) response {
+		return s.do(t, "POST", "/v1/hunts/club/teams", "", `{"name": "Jays", "check_name": true}`,
+			rest.JoinHeader, "player=", rest.StateHeader, "true", rest.StartHeader, key)
+	}
+	register("é").is(t, 400, "a key that is not ASCII")
+	var created rest.TeamCreated
+	register("start-3").decode(t, &created)
+	s.wantSocketState(t, created.Joined)
+	if clock := created.Joined.State.Team.Clock; clock.State != "running" {
+		t.Errorf("the clock of a new team is %s", clock.State)
 	}
 }
 

@@ -84,13 +84,38 @@ test('a new team gets its clues with the request that creates it', async ({ clus
   expect(await who.json()).toMatchObject({ role: 'team', player: 'Zoë & Li' });
 });
 
-test('a visitor gets the first task with one request', async ({ cluster, device }) => {
-  await cluster.api('POST', '/hunts', { id: 'trail', title: 'Trail', public: true, registration: 'visitors', clues });
-  const phone = await device('visitor');
+for (const start of ['hunt', 'team']) {
+  test(`a visitor gets the first task with one request, if the ${start} starts the clock`, async ({
+    cluster,
+    device,
+  }) => {
+    await cluster.api('POST', '/hunts', {
+      id: 'trail',
+      title: 'Trail',
+      public: true,
+      registration: 'visitors',
+      clock: { start },
+      clues,
+    });
+    const phone = await device('visitor');
+    const network = await holdRequests(phone);
+
+    await network.open(`${cluster.url}/h/trail`);
+    await network.pass(SESSION, HUNT);
+    await network.pass(OTHER_RUN);
+    await network.expectCluesAfter(phone.page.getByRole('button', { name: /^Start/ }), REGISTER);
+  });
+}
+
+test('the start slip of a party starts the clock with the request that joins', async ({ cluster, device }) => {
+  const code = await createHunt(cluster, { id: 'party', occasion: 'party', clock: { start: 'team' }, clues });
+  const phone = await device('party');
   const network = await holdRequests(phone);
 
-  await network.open(`${cluster.url}/h/trail`);
-  await network.pass(SESSION, HUNT);
-  await network.pass(OTHER_RUN);
-  await network.expectCluesAfter(phone.page.getByRole('button', { name: /^Start/ }), REGISTER);
+  await network.open(`${cluster.url}/h/party/join#${code}`);
+  await network.pass(SESSION, HUNT, JOIN);
+  await network.pass(JOIN);
+
+  await expect(gate(phone.page)).toBeVisible();
+  expect(await cluster.api('GET', '/hunts/party/teams/otters')).toMatchObject({ clock: { state: 'running' } });
 });

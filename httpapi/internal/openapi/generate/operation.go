@@ -56,6 +56,8 @@ var requestHeaders = map[string]string{
 		"its socket.",
 	rest.JoinHeader: "Joins the new team in the same request. The value is the player's name in the form of a query, " +
 		"such as `player=Ada`, or `player=` for none.",
+	rest.StartHeader: "A join also starts the team's clock if that is `ready`. The value is the idempotency key of " +
+		"the start. If the start fails, the join still succeeds, and the clock in its result is still `ready`.",
 	"Accept-Language": "The languages to choose the hunt's texts from. The default is the hunt's first.",
 	"If-Match":        "ETag of the version that was changed.",
 	"If-None-Match":   "ETag of a cached version. The response is 304 if it is current.",

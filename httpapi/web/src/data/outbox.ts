@@ -124,6 +124,8 @@ interface Acceptance {
   receipt?: string;
 }
 
+type KeptMove = Pick<StoredEntry, 'key' | 'guess' | 'player' | 'origin'>;
+
 export class Outbox {
   readonly state = new Cell<OutboxState>({ entries: [], durable: true });
   private readonly table: EntryTable;
@@ -165,10 +167,7 @@ export class Outbox {
    *
    * With `kept`, the move is sent again after a restore, like an accepted guess.
    */
-  async sendInTurn<T>(
-    send: (header: ReturnType<typeof restoreHeader>) => Promise<T>,
-    kept?: Pick<StoredEntry, 'key' | 'guess' | 'player' | 'origin'>,
-  ): Promise<T> {
+  async sendInTurn<T>(send: (header: ReturnType<typeof restoreHeader>) => Promise<T>, kept?: KeptMove): Promise<T> {
     await Promise.race([this.sender.run(), sleep(TURN_TIMEOUT, this.options.stopped)]);
     const server = this.options.server();
     const entries = await this.reconcileWith(server);
@@ -183,14 +182,24 @@ export class Outbox {
     this.move = Promise.allSettled([this.move, sending]);
     const result = await sending;
 
-    if (kept) {
-      const solves = kept.guess.buy ? server.team?.solves : undefined;
-      const stamp = (result as Acceptance | undefined)?.receipt;
-      const withoutTask = skipsWithoutTask(kept.guess, server);
-      const receipt = { at: serverClock.now(), restoredAt: restoredAt(server), solves, withoutTask, stamp };
-      await this.table.add({ ...kept, claimedAt, receipt, status: 'accepted', hidden: true }, order);
-    }
+    if (kept) await this.keep({ ...kept, claimedAt }, (result as Acceptance | undefined)?.receipt, order, server);
     return result;
+  }
+
+  /**
+   * Stores a move that the server has accepted with the receipt `stamp`, so that it is sent again after a restore.
+   * `order` is the local time at which it was sent, and `server` the state at that time.
+   */
+  async keep(
+    move: KeptMove & Pick<StoredEntry, 'claimedAt'>,
+    stamp: string | undefined,
+    order: number,
+    server = this.options.server(),
+  ): Promise<void> {
+    const solves = move.guess.buy ? server.team?.solves : undefined;
+    const withoutTask = skipsWithoutTask(move.guess, server);
+    const receipt = { at: serverClock.now(), restoredAt: restoredAt(server), solves, withoutTask, stamp };
+    await this.table.add({ ...move, receipt, status: 'accepted', hidden: true }, order);
   }
 
   /** Removes an entry from the player's view. An accepted one is still kept in case of a restore. */

@@ -2,7 +2,7 @@
 
 import { api, ApiError, asApiError, body, newKey, reachable, SESSION_ERRORS } from '../../data/api';
 import { openChannel, sleep } from '../../data/browser';
-import type { Changes, Entry, GameState, Guess, OutboxState, Schemas, SentPhoto } from '../../data/model';
+import type { Entry, GameState, Guess, OutboxState, Schemas, SentPhoto } from '../../data/model';
 import { Cell } from '../../data/observable';
 import { deletePack, hasWorker, keepOffline, mediaOf } from '../../data/offline';
 import { Outbox } from '../../data/outbox';
@@ -41,6 +41,15 @@ const EVALUATION_TIMEOUT = 15_000;
 
 /** Asks for the team's state in the response to a join. A socket would bring it only two round trips later. */
 const WITH_STATE = { 'Cairn-State': 'true' };
+
+/** A request that joins a team. */
+interface JoinRequest {
+  player: string;
+  /** When it was sent, in milliseconds by the phone's clock. */
+  sent: number;
+  /** The idempotency key of the start of the team's clock, if the request asks for that too. */
+  startKey?: string;
+}
 
 /** The state for an outbox that was stopped. The store's may be another team's by then. */
 const NO_TEAM: ServerState = { session: 'anonymous', clues: [], timeline: [] };
@@ -104,15 +113,20 @@ export class Game {
   /** Returns the team that a join code belongs to, without joining. For the registration code there is no team. */
   previewJoin = (code: string) => this.postJoin({ code, dry_run: true });
 
-  /** Joins a team, and resolves once its state is loaded. See lacksCookie for a browser that blocks cookies. */
-  join = async (code: string, player: string) => {
+  /**
+   * Joins a team, and resolves once its state is loaded. See lacksCookie for a browser that blocks cookies. With
+   * `start`, the request also asks to start the team's clock. The clock is still ready if the server has not done so.
+   */
+  join = async (code: string, player: string, { start = false } = {}) => {
+    const startKey = start ? newKey() : undefined;
+
     // The link of the phone's own team only renews the cookie.
     const { session, team } = this.state.get();
-    const header = session === 'joined' && team?.join_code === code ? {} : WITH_STATE;
+    const header = session === 'joined' && team?.join_code === code ? {} : { ...WITH_STATE, 'Cairn-Start': startKey };
 
     const sent = Date.now();
-    const { state } = await this.postJoin({ code, player: player || undefined }, header);
-    await this.enter(state, sent, player);
+    const joined = await this.postJoin({ code, player: player || undefined }, header);
+    await this.enter(joined, { player, sent, startKey });
   };
 
   /** Whether the session of a join has turned out to be missing. The state is then anonymous again. */
@@ -122,16 +136,26 @@ export class Game {
 
   /**
    * Creates a team in a hunt with open registration, and joins it. A visitor has no name. The error is name_taken if
-   * another team has the name.
+   * another team has the name. For `start`, see `join`.
    */
-  register = async (team: { name?: string; division?: string; registration_code?: string }, player: string) => {
+  register = async (
+    team: { name?: string; division?: string; registration_code?: string },
+    player: string,
+    { start = false } = {},
+  ) => {
     await this.once(['teams', team], async (key) => {
-      const header = { 'Idempotency-Key': key, 'Cairn-Join': `${new URLSearchParams({ player })}`, ...WITH_STATE };
+      const startKey = start ? newKey() : undefined;
+      const header = {
+        'Idempotency-Key': key,
+        'Cairn-Join': `${new URLSearchParams({ player })}`,
+        'Cairn-Start': startKey,
+        ...WITH_STATE,
+      };
       const params = { path: { hunt: this.hunt }, header };
       const request = { params, body: { ...team, check_name: team.name ? true : undefined } };
       const sent = Date.now();
       const created = await this.persistently(() => body(api.POST('/v1/hunts/{hunt}/teams', request)));
-      if (created.joined) await this.enter(created.joined.state, sent, player);
+      if (created.joined) await this.enter(created.joined, { player, sent, startKey });
       else await this.join(created.team.join_code ?? '', player);
     });
     this.keys.clear();
@@ -257,10 +281,10 @@ export class Game {
   }
 
   /**
-   * Shows the team that a request has joined, which was sent at the given local time. If the response lacked the state,
-   * it waits for the socket. The error is then no_cookie if the browser blocks cookies.
+   * Shows the team that a request has joined. If the response lacked the state, it waits for the socket. The error is
+   * then no_cookie if the browser blocks cookies.
    */
-  private async enter(state: Changes | undefined, sent: number, player: string): Promise<void> {
+  private async enter({ state, team }: Schemas['Joined'], { player, sent, startKey }: JoinRequest): Promise<void> {
     this.joinedHere = true;
     this.store.setPlayer(player);
     this.sessionChanged(false);
@@ -274,6 +298,16 @@ export class Game {
     }
     if (this.state.get().session !== 'joined') {
       throw new ApiError({ type: 'about:blank', title: 'The browser blocks cookies', status: 0, code: 'no_cookie' });
+    }
+
+    if (startKey && team?.receipt) {
+      const start = {
+        key: startKey,
+        guess: { start: true },
+        player,
+        claimedAt: new Date(serverClock.now()).toISOString(),
+      };
+      await this.current?.outbox.keep(start, team.receipt, sent);
     }
 
     rememberRun(this.state.get().hunt!);

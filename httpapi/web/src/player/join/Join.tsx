@@ -57,7 +57,7 @@ export function Join() {
     const needsTap = session === 'joined' ? invitation.team.id !== team?.id : invitation.occasion !== 'party';
     if (needsTap) return setStep(invitation);
 
-    await joinAtOnce(game, invitation.code);
+    await joinAtOnce(game, invitation.code, invitation.occasion);
     leave();
   }
 

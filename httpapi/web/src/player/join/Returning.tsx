@@ -15,8 +15,10 @@ import { NextRun } from './runs';
 const withoutFormatting = (code: string) => code.replace(/[\s-]/g, '').toUpperCase();
 
 /** Joins a team without a form. At a party, the scan of the start slip also starts the clock. */
-export async function joinAtOnce(game: Game, code: string): Promise<void> {
-  await game.join(code, game.state.get().player);
+export async function joinAtOnce(game: Game, code: string, occasion?: string): Promise<void> {
+  await game.join(code, game.state.get().player, { start: occasion === 'party' });
+
+  // A node of version 2.1 does not start the clock with the join. If a start has failed, this request gets the error.
   const { hunt, team } = game.state.get();
   if (hunt?.occasion === 'party' && team?.clock?.state === 'ready') await game.startClock();
 }

@@ -3,6 +3,7 @@ import { advance, example, expectAccessible, MINUTE, screen, server } from '../.
 import { answer, backend, clue, openApp, openTab, press, screenText } from '../../testing/player';
 
 const REGISTER = 'POST /v1/hunts/{hunt}/teams';
+const START = 'POST /v1/hunts/{hunt}/teams/{team}/start';
 
 const kitchen = clue('kitchen', { prompt: 'What did painters take from the kitchen?' });
 const jar = clue('jar', { kinds: ['code'], arrive: { by: 'station' } });
@@ -63,4 +64,33 @@ test('a visitor who was deleted starts again', async () => {
   await press('Start');
   expect(server.requests(REGISTER)).toHaveLength(2);
   expect(screenText()).toContain('What did painters take from the kitchen?');
+});
+
+test('the clock is started by a request of its own if the node has not started it', async () => {
+  server.allow(START);
+  await openApp('', { team: { clock: { state: 'ready' } } });
+
+  await press('Start');
+
+  expect(server.requests(START)).toHaveLength(1);
+});
+
+test('a start that came with the registration is sent again after a restore', async () => {
+  server.on(START, () => backend.team);
+  server.on(REGISTER, () => {
+    backend.signedIn = true;
+    const team = { ...backend.team, receipt: 'receipt-of-start' };
+    return { team: backend.team, token: '', joined: { team, title: '', state: backend.changes() } };
+  });
+  await openApp('', { team: { clock: { state: 'running' } } });
+  await press('Start');
+  expect(server.requests(START)).toEqual([]);
+
+  await advance(MINUTE);
+  backend.set({ hunt: { restored_at: new Date().toISOString() }, team: { clock: { state: 'ready' } } });
+  await advance(MINUTE);
+
+  const key = server.requests(REGISTER)[0]!.headers.get('Cairn-Start');
+  expect(server.requests(START).map(({ headers }) => headers.get('Idempotency-Key'))).toEqual([key]);
+  expect(server.bodies(START)).toMatchObject([{ contact: 'receipt-of-start' }]);
 });

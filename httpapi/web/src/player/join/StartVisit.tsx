@@ -24,7 +24,8 @@ export function StartVisit({ hunt }: { hunt: Hunt }) {
     // The screen of a station sends its code, and goes on to the task there.
     const atStation = !!openedCodes.station.get();
     navigate(atStation ? 'c' : '', { replace: true });
-    await game.register({}, '');
+    await game.register({}, '', { start: true });
+    // A node of version 2.1 does not start the clock with the join. If a start has failed, this request gets the error.
     if (game.state.get().team?.clock?.state === 'ready') await game.startClock();
     if (!atStation) openFirstTask(game);
   }
