@@ -13,7 +13,7 @@ import (
 
 // A phone without a signal queues its guesses, hints and skips, and sends each action later with a claimed time. This
 // file turns that claim into a state.Timing, which has the action's played and counted time, and says whether the
-// action meets a deadline. docs/internals/times.md explains these times with an example.
+// action meets a deadline. fsm/game/DESIGN.md explains these times with an example.
 //
 // In the code, "queued" means an action that came with a Contact, or whose claim staff have accepted; see state.Queued.
 // An action that is received after the grace period is rejected, and kept for staff to accept; see rule_late.go.

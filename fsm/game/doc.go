@@ -1,5 +1,5 @@
 // Package game holds the rules of a treasure hunt as pure functions. It plugs into a partition through [NewHunt].
-// fsm/DESIGN.md introduces the design, and docs/internals/adding-a-rule.md is the guide to extending it.
+// fsm/DESIGN.md introduces the design, and adding-a-rule.md is the guide to extending it.
 //
 // # Files
 //
@@ -57,5 +57,5 @@
 // which people see; a number, which events store and which never changes; and an index i in the installed rules.
 //
 // An action that a phone has queued without a signal has a received, a claimed, a played and a counted time.
-// docs/internals/times.md explains them with an example.
+// fsm/game/DESIGN.md explains them with an example.
 package game

@@ -24,7 +24,7 @@ import (
 //  3. DecideLate then records that the actions were accepted, or instead of step 2 that they were dismissed.
 //
 // Accepted play ranks as the play of all other teams does: at its received time, which is the time of step 1, unless
-// the hunt ranks by claims. docs/internals/times.md has an example.
+// the hunt ranks by claims. fsm/game/DESIGN.md has an example.
 
 func init() {
 	registerCommand[RecordLate](commandKind{number: kindRecordLate, player: true})

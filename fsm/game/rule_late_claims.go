@@ -13,7 +13,7 @@ import (
 
 // A phone without a signal queues an action, and sends it later with a claimed time. The action's played time is that
 // claim as far as it is believed. Its counted time, which ranks, is the received time or, in a hunt that ranks by
-// claims, the played time; see docs/internals/times.md. Late play is what a phone sent after a deadline's grace period.
+// claims, the played time; see fsm/game/DESIGN.md. Late play is what a phone sent after a deadline's grace period.
 //
 // Staff can accept the claimed times of actions that have been judged already. That happens in three cases:
 //

@@ -16,7 +16,7 @@ import (
 //
 // A solve has two times, which differ only if a phone has queued its guess without a signal. The played time is when
 // the guess is believed to have been made, and unlocks run from it. The counted time ranks; see
-// docs/internals/times.md.
+// fsm/game/DESIGN.md.
 
 func init() {
 	registerEvent[solved](eventKind{number: eventSolved, name: "solved"})

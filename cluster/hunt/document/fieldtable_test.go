@@ -99,6 +99,9 @@ func (g *tableGenerator) object(path string, t reflect.Type) {
 		if other, listed := g.first[inner]; hasFields && listed {
 			base = strings.TrimPrefix(base+"; ", "none; ") + "has the fields of `" + other + "`"
 		}
+		if inner == reflect.TypeFor[Cooldown]() { // unlike other objects, it applies even if it is left out
+			base = "the values below"
+		}
 		if strings.Contains(strings.ToLower(g.description(declaringType(t), f)), "the server maintains") {
 			base, hasFields = "set by the server", false
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 // This file finds the played time and the counted time of an action that a phone made without a signal, and sent later.
-// docs/internals/times.md defines these times, and has an example.
+// fsm/game/DESIGN.md defines these times, and has an example.
 //
 // What a phone can do offline depends on its pack, which is its copy of the hunt. With Rules.OfflineAll the phone holds
 // every clue, answer and hint, and applies the rules itself. Otherwise the pack is sealed, and only the server reveals

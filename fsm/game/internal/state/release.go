@@ -18,7 +18,7 @@ import (
 // of the clue is a separate fact, so that the unlock can be backdated and undone.
 //
 // A clue is released at the played time of the action that unlocks it, but is solved at a counted time; see
-// docs/internals/times.md. Unless the hunt ranks by claims, a team that was offline is thus timed until the server
+// fsm/game/DESIGN.md. Unless the hunt ranks by claims, a team that was offline is thus timed until the server
 // receives its solve, and is never faster than it would have been with a signal.
 
 // AtStart is the release of a clue that a team has had from its start, wherever the start is moved.

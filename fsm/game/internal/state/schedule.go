@@ -30,7 +30,7 @@ func (h *Ruleset) CheckPlay(t *Team, at, now fsm.Time) *fsm.Error {
 	return h.CheckTiming(t, Timing{Received: at}, now)
 }
 
-// Timing holds the times of an action that is being decided; see docs/internals/times.md. Only Received is set unless a
+// Timing holds the times of an action that is being decided; see fsm/game/DESIGN.md. Only Received is set unless a
 // phone queued the action.
 type Timing struct {
 	Received    fsm.Time // the time of its record: the log time, or the time that an import gives
@@ -140,7 +140,7 @@ func WaitUntil(kind fsm.Kind, problem string, at, now fsm.Time) *fsm.Error {
 }
 
 // An answer that a phone has queued may be received after a deadline. It still meets the deadline if its claimed time
-// precedes the deadline, and it is received during the grace period that follows; see docs/internals/times.md.
+// precedes the deadline, and it is received during the grace period that follows; see fsm/game/DESIGN.md.
 
 // inGrace reports whether an answer that was received at time at, which is not before a deadline, meets the deadline by
 // its claim. claimed is 0 if the answer claims no time. For example, with a deadline of 12:00 and a grace period of 15

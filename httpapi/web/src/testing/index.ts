@@ -1,4 +1,4 @@
-/** What component tests import. See "Component tests" in docs/internals/testing.md. */
+/** What component tests import. See "Component tests" in httpapi/systemtest/README.md. */
 
 export { fireEvent, screen, within } from '@testing-library/preact/pure';
 export { expectAccessible } from './accessibility';

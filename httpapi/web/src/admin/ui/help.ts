@@ -13,7 +13,7 @@ const topics = {
   live: 'organize/organizing.md#run-the-hunt',
   inbox: 'organize/organizing.md#judge-photos-and-answer-questions',
   gallery: 'organize/organizing.md#judge-photos-and-answer-questions',
-  prizes: 'organize/prizes.md',
+  prizes: 'organize/results.md#giveaways',
   results: 'organize/organizing.md#present-the-results',
   report: 'organize/results.md#the-report',
   online: 'organize/online.md',
