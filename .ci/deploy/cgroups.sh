@@ -5,7 +5,7 @@
 . .ci/deploy/machine.sh
 kernel=/opt/cairn-test-kernel # .ci/deps.sh unpacks Debian's kernel and BusyBox there
 need qemu-system-x86_64 mkfs.ext4 dbus-daemon runuser curl jq pgrep
-[ -d $kernel ] || skip "needs a kernel in $kernel; see docs/deploy/README.md"
+[ -d $kernel ] || skip "needs a kernel in $kernel; see .ci/deploy/README.md"
 diagnose() { :; } # the console has shown everything
 
 # The root file system has the shipped unit, and what systemd needs to give a user a session.

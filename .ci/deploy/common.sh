@@ -18,7 +18,7 @@ pass() {
 }
 
 need() {
-	for program; do command -v "$program" >/dev/null || skip "needs $program; see docs/deploy/README.md"; done
+	for program; do command -v "$program" >/dev/null || skip "needs $program; see .ci/deploy/README.md"; done
 }
 
 # Runs a command until it succeeds, for up to two minutes.
