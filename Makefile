@@ -173,7 +173,7 @@ test-deploy: web-tools ## run docs/deploy under real proxies, systemd, Podman an
 vulncheck: toolchain ## check the release toolchain and the dependencies with govulncheck
 	@.ci/vulncheck.sh
 
-security: web-tools vulncheck ## run govulncheck and the attacks of docs/internals/attacks.md, and print the matrix of routes and roles
+security: web-tools vulncheck ## run govulncheck and the attacks of httpapi/systemtest/attacks.md, and print the matrix of routes and roles
 	@.ci/security.sh
 
 # Process tests use the whole machine, so they run one package at a time.

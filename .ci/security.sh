@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the tests that docs/internals/attacks.md names, and prints the matrix of routes
+# Runs the tests that httpapi/systemtest/attacks.md names, and prints the matrix of routes
 # and roles and a result for each attack. A test that is missing or skipped counts as a failure.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -7,7 +7,7 @@ go="${GO:-go}"
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 
-attacks=$(grep '^|.*`Test[A-Z]' docs/internals/attacks.md)
+attacks=$(grep '^|.*`Test[A-Z]' httpapi/systemtest/attacks.md)
 names=$(grep -oE '`Test[A-Za-z0-9]+`' <<<"$attacks" | tr -d '`' | sort -u | paste -sd '|')
 packages=$(grep -rlE --exclude-dir=node_modules --include='*_test.go' "^func ($names)\(" . | sed 's|/[^/]*$||' | sort -u)
 

@@ -9,6 +9,7 @@
 //
 // Where to start reading:
 //
+//	membership, failures and splits        DESIGN.md
 //	the components, their start and stop   wiring.go, then node.go
 //	the path of a submission               engine.go
 //	what happens when a leader fails       internal/replica/failover.go

@@ -14,7 +14,7 @@ var FrequentSnapshots = Change{
 }
 
 // NextRelease returns the changes that turn this tree into a release at the next feature level, by the
-// rules of docs/internals/compatibility.md. It adds lanterns. A team has 100 of them, and gains
+// rules in docs/CONTRIBUTING.md. It adds lanterns. A team has 100 of them, and gains
 //
 //   - when it starts, those of the hunt's field "lanterns", and one for each * in the player's name;
 //   - one for each guess, which changes the effect of an existing command.

@@ -2,7 +2,7 @@
 //
 // A replica stops at a field, a command or an event that it does not know. Whatever a release adds to the stored
 // formats therefore declares the level that introduced it, and is used only once the cluster has reached that
-// level. docs/internals/compatibility.md has the rules.
+// level. docs/CONTRIBUTING.md has the rules, and DESIGN.md what enforces them.
 package feature
 
 import (

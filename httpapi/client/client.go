@@ -35,7 +35,7 @@
 // # Stability
 //
 // This package and package rest are the only ones that are meant for other programs. The Go packages
-// section of docs/internals/compatibility.md says what stays compatible, and docs/develop/go-client.md
+// section of fsm/feature/DESIGN.md says what stays compatible, and docs/develop/api.md
 // how to import them.
 package client
 

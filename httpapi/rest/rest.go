@@ -4,5 +4,5 @@
 //
 // The endpoints and the types of their parameters and bodies are stable for other programs. Where a
 // type is an alias, use its name in this package, because the package that declares it may change.
-// See the Go packages section of docs/internals/compatibility.md.
+// See the Go packages section of fsm/feature/DESIGN.md.
 package rest

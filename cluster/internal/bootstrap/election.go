@@ -1,5 +1,5 @@
 // Package bootstrap elects the one node, among identical nodes with empty data directories, that
-// creates their cluster. docs/operate/membership.md has the safety argument.
+// creates their cluster. cluster/DESIGN.md has the safety argument.
 //
 // There is one kind of message: a node polls its peers for their [Status]. [Election] is the pure
 // protocol, and [Poller] finds the peers. The caller makes each change of [State] durable before

@@ -146,7 +146,7 @@ func (w *world) run(wipes bool) error {
 	return nil
 }
 
-// TestOneCluster checks each condition under which docs/operate/membership.md promises a single cluster.
+// TestOneCluster checks each condition under which cluster/DESIGN.md promises a single cluster.
 func TestOneCluster(t *testing.T) {
 	seeds := uint64(60)
 	if os.Getenv("CAIRN_LONG") == "1" {

@@ -109,7 +109,7 @@ func TestFormats(t *testing.T) {
 		}
 		released := parseFormats(t, renamed.Replace(string(text)))
 		for _, problem := range now.breaks(released) {
-			t.Errorf("%s: %s; see docs/internals/compatibility.md", path, problem)
+			t.Errorf("%s: %s; see docs/CONTRIBUTING.md#compatibility", path, problem)
 		}
 	}
 	golden := filepath.Join(repository, "testdata/golden/formats.txt")

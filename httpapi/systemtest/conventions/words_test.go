@@ -14,7 +14,7 @@ var retiredTime = regexp.MustCompile(strings.ReplaceAll(`(?i)\b(times? of (play|
 	`rank(s|ed)? by arrival|count(s|ed)? (at|from) (its|their) arrival)\b`, " ", `\s+`))
 
 const retiredTimeAdvice = "%q is a retired name: write received, claimed, played or counted time; " +
-	"see docs/internals/times.md"
+	"see fsm/game/DESIGN.md"
 
 // retiredTimes reports the retired names in the comments of the layers that know the game. In the engine, the same
 // words can describe a message or a queue.

@@ -32,7 +32,7 @@ func TestNamedTestsExist(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, document := range []string{"docs/internals/attacks.md", "docs/operate/guarantees.md"} {
+	for _, document := range []string{"httpapi/systemtest/attacks.md", "httpapi/systemtest/guarantees.md"} {
 		named := regexp.MustCompile("`(Test\\w+)`").FindAllStringSubmatch(readFile(t, document), -1)
 		if len(named) == 0 {
 			t.Errorf("%s names no test", document)
@@ -41,6 +41,23 @@ func TestNamedTestsExist(t *testing.T) {
 			if !declared[m[1]] {
 				t.Errorf("%s names %s, which does not exist", document, m[1])
 			}
+		}
+	}
+}
+
+// TestEveryGuaranteeHasEvidence checks that the table of the guarantees' tests has a row for each guarantee.
+func TestEveryGuaranteeHasEvidence(t *testing.T) {
+	const table = "httpapi/systemtest/guarantees.md"
+	numbered := regexp.MustCompile(`(?m)^\*\*(\d+)\. `)
+	guarantees := numbered.FindAllStringSubmatch(readFile(t, "docs/operate/guarantees.md"), -1)
+	if len(guarantees) == 0 {
+		t.Fatal("found no guarantees")
+	}
+
+	evidence := readFile(t, table)
+	for _, guarantee := range guarantees {
+		if !strings.Contains(evidence, "\n| "+guarantee[1]+" | ") {
+			t.Errorf("%s has no row for guarantee %s", table, guarantee[1])
 		}
 	}
 }

@@ -120,7 +120,7 @@ func (p *proxy) startPages() (finish func()) {
 	return finish
 }
 
-// restartInTurn follows "Restarts and upgrades" in docs/operate/operations.md.
+// restartInTurn follows "A rolling restart" in docs/operate/operations.md.
 func (d *deployment) restartInTurn() {
 	for i := range d.specs {
 		if code := d.stop(i, syscall.SIGTERM); code != 0 {

@@ -37,7 +37,8 @@ func TestGuides(t *testing.T) {
 		}
 	}
 	for _, guide := range []string{
-		"docs/develop/api.md", "docs/organize/first-hunt.md", "docs/organize/terminal.md", "docs/operate/tour.md",
+		"docs/develop/api.md", "docs/organize/first-hunt.md", "docs/organize/organizing.md",
+		"docs/operate/operations.md",
 	} {
 		if !slices.Contains(ran, guide) {
 			t.Errorf("%s has no shell block to run", guide)

@@ -40,7 +40,7 @@ http {
 var proxyDirective = regexp.MustCompile(
 	`(?m)^\s*(proxy_pass|reverse_proxy|ProxyPass|default_backend|proxy\.server|loadBalancer)\b`)
 
-// documentedLocation returns the configuration in docs/operate/operations.md, which like nginx by default replaces the
+// documentedLocation returns the configuration in docs/deploy/README.md, which like nginx by default replaces the
 // Host header. It fails if a Markdown file has any other, because no test would run that.
 func documentedLocation(t *testing.T) string {
 	t.Helper()

@@ -17,7 +17,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// The tests in this file state guarantee 17: no change during play alters the results unseen.
+// The tests in this file state guarantee 17: no edit during play alters the results unseen.
 
 // TestChanges mixes play with random changes by staff. A change that is not confirmed must leave the leaderboard and
 // the exported results as they were, whether it is applied or refused. It must also have none of the consequences that
