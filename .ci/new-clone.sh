@@ -26,7 +26,7 @@ done
 
 # The example ends its nodes itself. The trap does that if it fails.
 example=$(sed -n '/^```sh$/,/^```$/{/^```/!p}' README.md)
-"${as[@]}" timeout 5m bash -ec "trap 'kill \$(jobs -p) 2>/dev/null || true; wait' EXIT; $example" | tee "$dir/example"
+"${as[@]}" env PATH="$PWD:$PATH" timeout 5m bash -ec "trap 'kill \$(jobs -p) 2>/dev/null || true; wait' EXIT; $example" | tee "$dir/example"
 grep -q '"verdict":"correct"' "$dir/example"
 echo "==> The README's example passed"
 
