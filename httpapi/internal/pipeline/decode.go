@@ -26,6 +26,8 @@ const (
 	maxFieldErrors = 32
 	// maxPath is how many bytes of a field's path are echoed, so that a response does not grow with the request.
 	maxPath = 256
+	// maxNumber is the length of the longest number that an error repeats.
+	maxNumber = 32
 	// maxPooled is the size of the largest body whose decoder is reused. A decoder keeps its last body alive.
 	maxPooled = 4 << 10
 )
@@ -37,8 +39,11 @@ var halfPairs = jsontext.AllowInvalidUTF8(true)
 // syntax leaves duplicates to the decoder, which can continue after one.
 var syntax = json.JoinOptions(halfPairs, jsontext.AllowDuplicateNames(true))
 
-// ignoresUnknownFields is the one object that the API allows to have other fields. Its handler reports them.
-var ignoresUnknownFields = reflect.TypeFor[rest.RehearsalTeam]()
+// IgnoresUnknownFields reports whether the API allows an object of type t to have other fields. The published schemas
+// of these objects are open, so clients may rely on that. The handler of a RehearsalTeam reports its other fields.
+func IgnoresUnknownFields(t reflect.Type) bool {
+	return t == reflect.TypeFor[rest.RehearsalTeam]() || t == reflect.TypeFor[rest.LateActions]()
+}
 
 var decoders = sync.Pool{New: func() any { return new(decoder) }}
 
@@ -119,7 +124,7 @@ func (d *decoder) object(v reflect.Value) error {
 			return d.value(v.FieldByIndex(fields[i].index))
 		case i >= 0:
 			d.addError("", "is given twice")
-		case v.Type() != ignoresUnknownFields:
+		case !IgnoresUnknownFields(v.Type()):
 			d.addError("", "is not a field of this request")
 		}
 		return d.in.SkipValue()
@@ -130,7 +135,7 @@ func (d *decoder) object(v reflect.Value) error {
 
 	for i := range fields {
 		if fields[i].required && !seen[i] {
-			d.addError(jsontext.Pointer("/"+fields[i].name), "is missing")
+			d.addError("."+fields[i].name, "is missing")
 		}
 	}
 	return nil
@@ -201,7 +206,9 @@ func (d *decoder) scalar(v reflect.Value) error {
 		return err
 	case wrong.Err == nil:
 		d.addError("", "must be %s, not %s", wanted(v.Type()), kindNames[wrong.JSONKind])
-	default: // such as a fraction for a whole number
+	case wrong.JSONValue.Kind() == '0' && len(wrong.JSONValue) <= maxNumber: // such as 1.0 for a whole number
+		d.addError("", "must be %s, not %s", wanted(v.Type()), string(wrong.JSONValue))
+	default:
 		d.addError("", "must be %s", wanted(v.Type()))
 	}
 	return nil
@@ -215,12 +222,12 @@ func (d *decoder) checkRaw(raw []byte) {
 		token, err := in.ReadToken()
 		switch duplicate, ok := errors.AsType[*jsontext.SyntacticError](err); {
 		case ok:
-			d.addError(duplicate.JSONPointer, "is given twice")
+			d.addError(pathOf(in, duplicate.JSONPointer), "is given twice")
 		case in.StackDepth() > maxNesting:
-			d.addError(in.StackPointer(), "is nested too deeply; at most %d levels", maxNesting)
+			d.addError(pathOf(in, in.StackPointer()), "is nested too deeply; at most %d levels", maxNesting)
 		case in.StackDepth() == 0: // the value has ended
 		case token.Kind() == '0' && overflows(token):
-			d.addError(in.StackPointer(), "is too large a number")
+			d.addError(pathOf(in, in.StackPointer()), "is too large a number")
 		default:
 			continue
 		}
@@ -233,31 +240,33 @@ func overflows(number jsontext.Token) bool {
 	return err != nil
 }
 
-// addError adds an error of the field or element that was read last, or of a place within it.
-func (d *decoder) addError(within jsontext.Pointer, format string, args ...any) {
-	if len(d.fieldErrs) < maxFieldErrors {
-		path := pathOf(d.in.StackPointer() + within)
-		d.fieldErrs = append(d.fieldErrs, show.NewFieldError(path, message.New(format, args...)))
+// addError adds an error of the field or element that was read last, or of a place within it, such as .name or [0].
+func (d *decoder) addError(within, format string, args ...any) {
+	if len(d.fieldErrs) == maxFieldErrors {
+		return
 	}
+
+	path := strings.TrimPrefix(pathOf(&d.in, d.in.StackPointer())+within, ".")
+	if len(path) > maxPath {
+		path = strings.ToValidUTF8(path[:maxPath], "") + "…"
+	}
+	d.fieldErrs = append(d.fieldErrs, show.NewFieldError(path, message.New(format, args...)))
 }
 
-// pathOf writes a pointer such as /teams/0/name as teams[0].name.
-func pathOf(at jsontext.Pointer) string {
-	var path string
+// pathOf writes a pointer such as /teams/0/name as .teams[0].name. A pointer does not say whether 0 is an index or a
+// name, so it must lead through the objects and lists that in is reading.
+func pathOf(in *jsontext.Decoder, at jsontext.Pointer) string {
+	var path strings.Builder
+	depth := 0
 	for step := range at.Tokens() {
-		switch isIndex := step != "" && strings.Trim(step, "0123456789") == ""; {
-		case path == "":
-			path = step
-		case isIndex:
-			path += "[" + step + "]"
-		default:
-			path += "." + step
-		}
-		if len(path) > maxPath {
-			return strings.ToValidUTF8(path[:maxPath], "") + "…"
+		depth++
+		if container, _ := in.StackIndex(min(depth, in.StackDepth())); container == '[' {
+			path.WriteString("[" + step + "]")
+		} else {
+			path.WriteString("." + step)
 		}
 	}
-	return path
+	return path.String()
 }
 
 // kindNames name the kinds of JSON values in an error message.

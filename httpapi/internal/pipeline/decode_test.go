@@ -36,6 +36,18 @@ func TestFractionInIntegerField(t *testing.T) {
 	if err == nil || strings.Count(err.Error(), ": must be a whole number") != 4 {
 		t.Errorf("got %v", err)
 	}
+
+	for number, want := range map[string]string{
+		"1.0":                    "bytes: must be a whole number, not 1.0",
+		strings.Repeat("9", 100): "bytes: must be a whole number",
+	} {
+		var budget struct {
+			Bytes int64 `json:"bytes"`
+		}
+		if err := DecodeStrict([]byte(`{"bytes":`+number+`}`), &budget); err == nil || err.Error() != want {
+			t.Errorf("%s: got %v, want %q", number, err, want)
+		}
+	}
 }
 
 func TestDecodeStrict(t *testing.T) {
@@ -75,6 +87,8 @@ func TestDecodeStrict(t *testing.T) {
 	for body, want := range map[string]string{
 		`{"meta":{"a":1e999}}`:           "meta.a: is too large a number",
 		`{"meta":{"a":[{"b":1,"b":2}]}}`: "meta.a[0].b: is given twice",
+		`{"meta":{"1":1,"1":2}}`:         "meta.1: is given twice",
+		`{"meta":{"1":[0,1e999]}}`:       "meta.1[1]: is too large a number",
 		`{"meta":` + strings.Repeat("[", 70) + strings.Repeat("]", 70) + `}`:                       "meta" + strings.Repeat("[0]", 64) + ": is nested too deeply; at most 64 levels",
 		`{"meta":` + strings.Repeat("[", maxNesting) + "1" + strings.Repeat("]", maxNesting) + `}`: "",
 	} {
@@ -121,6 +135,13 @@ func TestWhatIsNotStrict(t *testing.T) {
 	err := DecodeStrict([]byte(`{"document":`+document+`,"teams":[{"name":"Owls","division":"d"}]}`), &rehearsal)
 	if err != nil || string(rehearsal.Document) != document || rehearsal.Teams[0].Division != "d" {
 		t.Errorf("got %+v, %v", rehearsal, err)
+	}
+
+	var preview rest.NewResultsPreview
+	err = DecodeStrict([]byte(`{"late_play":[{"team":"owls","actions":[1],"decision":"accept"}]}`), &preview)
+	want := []rest.LateActions{{Team: "owls", Actions: []uint32{1}}}
+	if err != nil || !reflect.DeepEqual(preview.LatePlay, want) {
+		t.Errorf("got %+v, %v", preview, err)
 	}
 }
 

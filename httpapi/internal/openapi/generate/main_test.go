@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"maps"
 	"os"
 	"reflect"
@@ -19,6 +20,31 @@ func TestDocumentIsCurrent(t *testing.T) {
 	}
 	if !bytes.Equal(generate("../../../.."), committed) {
 		t.Error("openapi.json is out of date; run: make docs")
+	}
+}
+
+func TestNestedSchemasAreClosed(t *testing.T) {
+	var doc struct {
+		Components struct{ Schemas map[string]map[string]any }
+	}
+	committed, err := os.ReadFile("../openapi.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal(committed, &doc); err != nil {
+		t.Fatal(err)
+	}
+
+	for name, want := range map[string]bool{
+		"ItemDecision": true,
+		"HuntStart":    true,
+		"LateActions":  false, // the server ignores its unknown fields
+		"Position":     false, // responses have it too
+	} {
+		schema := doc.Components.Schemas[name]
+		if closed := schema["additionalProperties"] == false; schema == nil || closed != want {
+			t.Errorf("%s: closed is %t, want %t", name, closed, want)
+		}
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -22,10 +23,10 @@ const schemaPrefix = "#/components/schemas/"
 
 // schemas collects the schemas that operations refer to.
 type schemas struct {
-	source   *source
-	registry huma.Registry
-	requests map[reflect.Type]bool
-	composed map[string]*huma.Schema // by name: those that no Go type has
+	source    *source
+	registry  huma.Registry
+	isRequest map[reflect.Type]bool   // has the types of all bodies, events and messages
+	composed  map[string]*huma.Schema // by name: those that no Go type has
 }
 
 func newSchemas(source *source) *schemas {
@@ -47,7 +48,12 @@ func (s *schemas) of(value any) *huma.Schema {
 	case rest.BatchResult:
 		return &huma.Schema{AnyOf: []*huma.Schema{s.of(rest.Submission{}), s.of(rest.BatchError{})}}
 	}
-	return s.registry.Schema(reflect.TypeOf(value), true, "")
+
+	t := reflect.TypeOf(value)
+	if _, known := s.isRequest[t]; !known {
+		s.isRequest[t] = false
+	}
+	return s.registry.Schema(t, true, "")
 }
 
 // ofEvents returns the schema of a server-sent event: an object with the event's fields, in which "event" selects
@@ -94,16 +100,57 @@ func refNames(schema *huma.Schema) (names []string) {
 }
 
 // markRequest notes the type of a request's body, in which unknown fields are an error.
-func (s *schemas) markRequest(value any) { s.requests[reflect.TypeOf(value)] = true }
+func (s *schemas) markRequest(value any) {
+	if value != nil { // a file has no type
+		s.isRequest[reflect.TypeOf(value)] = true
+	}
+}
+
+// closedTypes returns the types whose schemas forbid unknown fields: the bodies of requests, and the objects within
+// them that the server decodes strictly. An object that a response has too stays open, because responses gain fields.
+func (s *schemas) closedTypes() map[reflect.Type]bool {
+	closed, inResponses := map[reflect.Type]bool{}, map[reflect.Type]bool{}
+	for t, isRequest := range s.isRequest {
+		if isRequest {
+			addStructs(closed, t)
+		} else {
+			addStructs(inResponses, t)
+		}
+	}
+
+	maps.DeleteFunc(closed, func(t reflect.Type, _ bool) bool {
+		return pipeline.IgnoresUnknownFields(t) || (inResponses[t] && !s.isRequest[t])
+	})
+
+	// The server rejects the unknown fields of a mark. But its released schema is open, and to close it counts as
+	// incompatible.
+	delete(closed, reflect.TypeFor[rest.AnswerMark]())
+	return closed
+}
+
+// addStructs adds the struct types that occur in the JSON of t to a set, at any depth.
+func addStructs(set map[reflect.Type]bool, t reflect.Type) {
+	switch kind := t.Kind(); {
+	case kind == reflect.Pointer, kind == reflect.Slice, kind == reflect.Map:
+		addStructs(set, t.Elem())
+	case kind == reflect.Struct && !set[t]:
+		set[t] = true
+		for f := range t.Fields() {
+			if jsonName(f) != "-" {
+				addStructs(set, f.Type)
+			}
+		}
+	}
+}
 
 // finish describes the collected schemas, and adds those of a hunt's document.
 func (s *schemas) finish() {
-	all := s.registry.Map()
+	all, closed := s.registry.Map(), s.closedTypes()
 	for name, schema := range all {
 		t := s.registry.TypeFromRef(schemaPrefix + name)
 		schema.Description = s.source.describeType(t)
 		schema.AdditionalProperties = nil
-		if s.requests[t] {
+		if closed[t] {
 			schema.AdditionalProperties = false
 		}
 		s.describeFields(schema, t)
