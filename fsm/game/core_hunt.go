@@ -81,6 +81,9 @@ func emptyHunt() *hunt {
 	}
 }
 
+// ForQueries implements partition.Hunt.
+func (h *hunt) ForQueries() partition.Hunt { return h }
+
 // State implements partition.Hunt. It encodes what a snapshot must hold besides the rules and the journals.
 func (h *hunt) State() []byte {
 	return wire.Marshal(storedState{h.encoded, h.Claims, h.PastVisits, h.gone, h.rewrittenAt})

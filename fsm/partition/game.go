@@ -74,6 +74,10 @@ type Hunt interface {
 	// the data longer.
 	RetimeRecord(rec Record, move func(fsm.Time) fsm.Time) []byte
 
+	// ForQueries returns what Machine.Hunt hands to the game's queries, which convert it to the game's own type. That
+	// is the receiver, unless it delegates to another Hunt.
+	ForQueries() Hunt
+
 	// Verify checks the game's invariants, given a copy of the hunt that was
 	// restored from a snapshot.
 	Verify(restored Hunt) error

@@ -575,15 +575,10 @@ func (m *Machine) Installed(id fsm.HuntID) (Installed, bool) {
 // installed, is unloaded or is quarantined. The state must not be used concurrently with Apply.
 func (m *Machine) Hunt(id fsm.HuntID, inc fsm.Incarnation) Hunt {
 	h, ok := m.hunts.Get(id)
-	if !ok || h.incarnation != inc {
+	if !ok || h.incarnation != inc || h.state == nil {
 		return nil
 	}
-
-	// Tests wrap a game to make it panic, and its queries need the game's own type.
-	if wrapper, ok := h.state.(interface{ Unwrap() Hunt }); ok {
-		return wrapper.Unwrap()
-	}
-	return h.state
+	return h.state.ForQueries()
 }
 
 // Derived returns the Journal.Derived of a team, or nil if the team has no journal here. Like the result of

@@ -44,6 +44,7 @@ func (*echo) Forget(fsm.TeamID)                             {}
 func (e *echo) Split(func(fsm.TeamID) bool) Hunt            { return &echo{e.rules} }
 func (*echo) MaxSteps(*Command, *Journal) int               { return 0 }
 func (*echo) LookupKeys() []uint64                          { return []uint64{7, 3} }
+func (e *echo) ForQueries() Hunt                            { return e }
 func (*echo) Deleted(fsm.TeamID) bool                       { return false }
 func (*echo) Memory() (used, budget int64)                  { return 0, 0 }
 func (e *echo) State() []byte                               { return e.rules }

@@ -87,8 +87,7 @@ func (h *hunt) LookupKeys() []uint64 {
 	return h.Hunt.LookupKeys()
 }
 
-// Unwrap is called by partition.Machine.Hunt.
-func (h *hunt) Unwrap() partition.Hunt {
+func (h *hunt) ForQueries() partition.Hunt {
 	h.pass(Read)
-	return h.Hunt
+	return h.Hunt.ForQueries()
 }
