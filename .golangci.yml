@@ -4,7 +4,7 @@
 version: "2"
 
 run:
-  build-tags: [full, turncheck]
+  build-tags: [full, turncheck, countsteps]
   relative-path-mode: gomod
 
 issues:

@@ -16,8 +16,9 @@ export GOFLAGS := $(shell $(GO) env GOFLAGS) '-toolexec=env GOGC=400 GOMEMLIMIT=
 export CGO_ENABLED = $(if $(RACE),1,0)
 export GO
 
-# Runs tests of both tiers. Those of the full tier are in files with this build tag.
-TEST = $(GO) test -tags full
+# Runs tests of both tiers. Those of the full tier are in files with the build tag full. The game's tests that
+# count steps need the tag countsteps.
+TEST = $(GO) test -tags full,countsteps
 
 .DEFAULT_GOAL := help
 MAKEFLAGS += --no-print-directory

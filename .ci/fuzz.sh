@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 fuzz() {
 	local time=$1 package=$2 name=$3 repeated=${4:-} out
 	# By default, minimizing one new input may take a minute, in which nothing else is tried.
-	if out=$(go test -tags full "$package" -vet=off -run '^$' -fuzz "^$name\$" -fuzztime "$time" -fuzzminimizetime 100x -parallel 1 2>&1); then
+	if out=$(go test -tags full,countsteps "$package" -vet=off -run '^$' -fuzz "^$name\$" -fuzztime "$time" -fuzzminimizetime 100x -parallel 1 2>&1); then
 		echo "ok    $package $name $(grep -o 'execs: [0-9]*' <<<"$out" | tail -n 1)"
 	elif [ -z "$repeated" ] && grep -qx ' *context deadline exceeded' <<<"$out" && ! grep -q 'Failing input' <<<"$out"; then
 		# On a busy machine, Go can report the end of -fuzztime as a failure, without an input.

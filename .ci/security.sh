@@ -12,7 +12,7 @@ names=$(grep -oE '`Test[A-Za-z0-9]+`' <<<"$attacks" | tr -d '`' | sort -u | past
 packages=$(grep -rlE --exclude-dir=node_modules --include='*_test.go' "^func ($names)\(" . | sed 's|/[^/]*$||' | sort -u)
 
 status=0
-"$go" test -tags full -vet=off -count 1 -v -timeout 30m -run "^($names)\$" $packages >"$log" 2>&1 || status=1
+"$go" test -tags full,countsteps -vet=off -count 1 -v -timeout 30m -run "^($names)\$" $packages >"$log" 2>&1 || status=1
 sed -n '/^ *none  *other/,/^ *The last six/s/^    //p' "$log"
 echo
 awk -F '|' '

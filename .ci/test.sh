@@ -80,8 +80,13 @@ fast() {
 	step "Downloading what the tests import" quietly download_fast
 	step "A Jepsen-style test" "$go" test -C $jepsen -vet=off >"$results/jepsen" 2>&1 &
 	step "Building the test runner" quietly gotestsum --version
-	step "Running the Go tests; the first run also compiles them" go_test $(fast_packages | grep -vx cairn/$jepsen)
+
+	# Only the game's tests count steps. With their tag, the other tests could not reuse the packages of the program.
+	step "Running the game's tests" go_test -tags countsteps ./fsm/game >"$results/game" 2>&1 &
+	step "Running the Go tests; the first run also compiles them" \
+		go_test $(fast_packages | grep -vx -e cairn/$jepsen -e cairn/fsm/game)
 	wait
+	cat "$results/game"
 
 	echo
 	grep -vE '^(PASS$|ok\s)' "$results/jepsen"
@@ -119,12 +124,13 @@ browser() {
 	TMPDIR=$temporary CAIRN_BINARY="$PWD/bin/turncheck/cairn" "${npm[@]}" run e2e | tee "$results/browser"
 }
 
-# This only schedules the packages: every package of the tier is in exactly one of the three groups.
+# This only schedules the packages: every package of the tier is in exactly one of the four groups.
 full() {
-	local package processes=() background=() others=()
+	local package processes=() background=() others=() game=cairn/fsm/game
 	full_packages >"$results/full-packages"
 	while read -r package; do
 		case $package in
+		"$game") ;; # its tests count steps, as in the fast tier
 		*/e2e | */jepsen/process | */properties) processes+=("$package") ;;
 		*/transport | */restore | */importer | */offline | */rehearsal) others+=("$package") ;; # deadlines in real time
 		cairn/fsm/* | cairn/store | cairn/cluster/* | */authoring/*) background+=("$package") ;;
@@ -134,14 +140,17 @@ full() {
 	done <"$results/full-packages"
 
 	# The tag adds files to a package, so its tests of the fast tier would run a second time.
-	local tier=(-tags full -skip)
-	tier+=("$(fast_tests "${processes[@]}" "${background[@]}" "${others[@]}")")
+	local skip=(-skip)
+	skip+=("$(fast_tests "${processes[@]}" "${background[@]}" "${others[@]}" "$game")")
+	local tier=(-tags full "${skip[@]}")
 
 	# Process tests leave the CPUs idle about half of the time. Tests that only compute, or run in virtual time,
 	# can use that time at the lowest priority. Their timeout includes the time in which they wait for a CPU.
 	(
 		renice -n 19 -p "$(exec sh -c 'echo $PPID')" >/dev/null
+		step "Running the game's slow tests" go_test -tags full,countsteps "${skip[@]}" -timeout 60m "$game" &
 		step "Running the simulations in the background" go_test "${tier[@]}" -timeout 60m "${background[@]}"
+		wait
 	) &
 
 	# The tests of the pages keep only one CPU busy. Their output is held back, so that it is not mixed with other output.

@@ -8,20 +8,10 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
-
-// countSteps runs f, and returns how often the rules have accessed the records and lists of teams meanwhile. That is
-// independent of the estimate of MaxSteps. The test must not be parallel.
-func countSteps(f func()) (steps int) {
-	state.StepCounter = &steps
-	defer func() { state.StepCounter = nil }()
-	f()
-	return steps
-}
 
 // chainedRules returns rules that rank by release time. All clues are in a round that opens after some timers, and
 // each clue opens a second after the next one.
@@ -67,7 +57,7 @@ func TestChainedUnlocksTakeLinearWork(t *testing.T) {
 	}
 
 	var rejection *fsm.Error
-	steps := countSteps(func() { rejection = installNext(t, m, chainedRules(clues, timers)) })
+	steps := countSteps(t, func() { rejection = installNext(t, m, chainedRules(clues, timers)) })
 	if rejection != nil || steps > teams*perEvaluation {
 		t.Errorf("the edit took %d steps for each team: %v", steps/teams, rejection)
 	}
@@ -77,7 +67,7 @@ func TestChainedUnlocksTakeLinearWork(t *testing.T) {
 	var b batch
 	b.Add(epoch+fsm.Time(time.Hour.Microseconds()), solve)
 	predicted := m.MaxSteps(Encode(solve))
-	steps = countSteps(func() { apply(t, m, &b) })
+	steps = countSteps(t, func() { apply(t, m, &b) })
 	if steps > 4*perEvaluation || predicted < steps/2 {
 		t.Errorf("the guess took %d steps, and %d were predicted", steps, predicted)
 	}

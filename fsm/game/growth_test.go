@@ -66,7 +66,7 @@ func TestRemovingTeamsTakesLinearWork(t *testing.T) {
 				work := func(teams int) (steps int) {
 					m, now := playedInTurns(t, order(teams), 8)
 					for i := range teams {
-						steps += countSteps(func() {
+						steps += countSteps(t, func() {
 							if err := applyAt(t, m, now, remove(to(benchTeam(i), "remove"))).Err; err != nil {
 								t.Fatal(err)
 							}
@@ -153,7 +153,7 @@ func TestSearchTakesLinearWork(t *testing.T) {
 	for _, q := range []view.ListFeed{{Answer: "nothing"}, {Filter: view.FeedFilter{Clue: "clue-9"}}} {
 		q.Limit = 50
 		var pages int
-		steps := countSteps(func() { _, pages = readFeed(t, m, q) })
+		steps := countSteps(t, func() { _, pages = readFeed(t, m, q) })
 		if pages > guesses/8 || steps > 2*teams*guesses {
 			t.Errorf("%+v takes %d pages and %d steps", q, pages, steps)
 		}
@@ -163,7 +163,7 @@ func TestSearchTakesLinearWork(t *testing.T) {
 func TestExportTakesLinearWork(t *testing.T) {
 	work := func(teams int) int {
 		m := populated(t, teams, 10)
-		return countSteps(func() { readFeed(t, m, view.ListFeed{Limit: 20}) })
+		return countSteps(t, func() { readFeed(t, m, view.ListFeed{Limit: 20}) })
 	}
 	if small, large := work(40), work(400); large > maxGrowth*small {
 		t.Errorf("40 teams take %d steps, and 400 take %d", small, large)
@@ -289,7 +289,7 @@ func TestUntouchedCluesAreEvaluatedTogether(t *testing.T) {
 	const maxSteps = teams * clues / 10
 
 	var scan view.OutcomeScan
-	steps := countSteps(func() { scan = must(m.of("h", 1).ScanOutcomes(view.ScanOutcomes{})) })
+	steps := countSteps(t, func() { scan = must(m.of("h", 1).ScanOutcomes(view.ScanOutcomes{})) })
 	got := []int{
 		scan.Clues[0].Teams[view.OutcomeLater],
 		scan.Clues[1].Teams[view.OutcomeWrong],
@@ -308,7 +308,7 @@ func TestUntouchedCluesAreEvaluatedTogether(t *testing.T) {
 		}
 		var compared Comparison
 		q := CompareResults{Version: 2, Rules: r.Encode(), Losses: true}
-		steps := countSteps(func() { compared = must(m.of("h", 1).CompareResults(q)) })
+		steps := countSteps(t, func() { compared = must(m.of("h", 1).CompareResults(q)) })
 		if steps > maxSteps || len(compared.Teams) != teams || compared.Losses.Clues != want {
 			t.Errorf("a preview of %d teams takes %d steps: %+v", len(compared.Teams), steps, compared.Losses)
 		}

@@ -244,8 +244,8 @@ func TestWorkOfFollowing(t *testing.T) {
 	work := func(teams, guesses int) (all, poll int) {
 		m := populated(t, teams, guesses)
 		f := newFollower(ref, 1)
-		all = countSteps(func() { f.catchUp(t, 100, m) })
-		poll = countSteps(func() {
+		all = countSteps(t, func() { f.catchUp(t, 100, m) })
+		poll = countSteps(t, func() {
 			f.read(t, 100, m)
 			r := m.of(ref.ID, ref.Incarnation)
 			must(r.ListMilestones(view.ListMilestones{Cursors: f.cursors, Limit: 100, Results: true}))

@@ -16,7 +16,7 @@ import (
 // within fails if f takes more than a budget of steps; see countSteps.
 func within(t *testing.T, budget int, what string, f func()) {
 	t.Helper()
-	if steps := countSteps(f); steps > budget {
+	if steps := countSteps(t, f); steps > budget {
 		t.Fatalf("%s took %d steps, and the budget is %d", what, steps, budget)
 	}
 }

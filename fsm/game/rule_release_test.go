@@ -106,7 +106,7 @@ func TestEditsCostLaterTeamsNothing(t *testing.T) {
 		q.register(1, 901)
 
 		solve := q.answer(900, q.rules.Clues[0].ID)
-		return q.m.MaxSteps(Encode(solve)), countSteps(func() { q.apply(solve) })
+		return q.m.MaxSteps(Encode(solve)), countSteps(t, func() { q.apply(solve) })
 	}
 
 	wantPredicted, want := cost(0)

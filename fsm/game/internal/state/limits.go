@@ -85,17 +85,6 @@ func (t *Team) CheckRoom(essential bool) *fsm.Error {
 	return nil
 }
 
-// StepCounter is nil except in tests, which use it to bound the cost of commands and queries without
-// a clock. It never affects a result.
-var StepCounter *int
-
-// CountSteps adds n to StepCounter, if a test has set it. The accessors of a team's records and lists call it.
-func CountSteps(n int) {
-	if StepCounter != nil {
-		*StepCounter += n
-	}
-}
-
 // Bytes of heap, with index entries and typical unused capacity. TestAccountedMemory compares them
 // with the real heap. They affect the results of commands, so all replicas must have the same.
 const (
