@@ -155,6 +155,7 @@ func (n *Node) startLoops() {
 	)
 	rebuilder := replica.NewRebuilder(p.Client, p.Backups.FetchState)
 	unloadIdle := func(ctx context.Context) { p.Replicas.UnloadIdle(ctx, p.Config.UnloadAfter) }
+	sendHeartbeats := func(ctx context.Context) { p.Heartbeats.Run(ctx, p.warnings.all) }
 	loops := []func(context.Context){
 		p.sync.run,                     // completes the startup, then starts and drops replicas
 		p.Membership.Discover,          // refreshes a stale member list from other nodes
@@ -166,7 +167,7 @@ func (n *Node) startLoops() {
 		p.imageMonitor.reportLosses,    // records that a diverged replica had writes that are lost
 		p.Coordinator.Run,              // detects failures and plans placement
 		n.maintain,                     // calls the application's periodic work
-		p.Heartbeats.Run,               // reports this node's state to the controller's leader
+		sendHeartbeats,                 // reports this node's state to the controller's leader
 		p.History.Run,                  // ends a sample of the guesses with every second
 		n.awaitRemoval,                 // reports that this node is no longer a member
 		n.exitIfDuplicate,              // exits if this process runs on a copy of another's directory
@@ -208,7 +209,7 @@ func (n *Node) bootstrap(ctx context.Context, deliver func(InitialTokens) error)
 		Deliver: func(tokens InitialTokens) error {
 			// Whoever gets the tokens may ask for the status at once. The last heartbeat may predate some
 			// partitions, which would then appear to be lost.
-			p.Heartbeats.Send(n.ctx)
+			p.Heartbeats.Send(n.ctx, p.warnings.all)
 			return deliver(tokens)
 		},
 	})

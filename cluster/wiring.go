@@ -134,8 +134,16 @@ func newParts(ctx context.Context, conf Config) *Parts {
 
 // build creates the other parts and registers their RPC handlers. It needs Book and Identity, and starts nothing.
 //
-// Each part is created after those that it needs. The node port and the Raft groups also call the parts above them,
-// and get those callbacks when they are started: see linkHandlers, metaHooks and replicaHooks.
+// Each part is created after those that it needs. The node port, the Raft groups and the heartbeat sender also call the
+// parts above them, and get those callbacks when they are started: see linkHandlers, metaHooks, replicaHooks and
+// Node.startLoops.
+//
+// Three fields are assigned late, because their holders have no start and are needed to create the field's value. All
+// three are set before build returns:
+//
+//   - memberNames.meta: the logger names members from the controller's state, and the controller group logs.
+//   - replica.Locator.Set: the router finds leaders in the replica set, which registers its handlers with the router.
+//   - nodeEngine.hooks: the engine calls the application's hooks, which Config.Attach creates from the engine.
 func (p *Parts) build(ctx context.Context) error {
 	if err := p.buildDataPlane(ctx); err != nil {
 		return err
@@ -449,7 +457,6 @@ func (p *Parts) buildWarnings() {
 		disk:       p.disk,
 		stores:     p.stores,
 	}
-	p.Heartbeats.Warnings = p.warnings.all
 }
 
 func (p *Parts) linkHandlers() transport.Handlers {

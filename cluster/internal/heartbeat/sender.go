@@ -57,10 +57,6 @@ type Config struct {
 // the node's clock from the responses, and keeps the latest response, which says what only that leader knows about the
 // cluster.
 type Sender struct {
-	// Warnings returns Message.Warnings, and must not block. Some of its sources need the Sender, so it is assigned
-	// after NewSender, and before the first heartbeat.
-	Warnings func() []condition.Warning
-
 	conf         Config
 	stall        stallMeter
 	last         atomic.Pointer[Message]      // nil before the first heartbeat
@@ -93,24 +89,25 @@ func NewSender(conf Config) *Sender {
 	return s
 }
 
-// Run sends a heartbeat per interval until ctx ends.
-func (s *Sender) Run(ctx context.Context) {
+// Run sends a heartbeat per interval until ctx ends. warnings returns Message.Warnings, and must not block. It is not
+// part of Config, because some of its sources need the Sender.
+func (s *Sender) Run(ctx context.Context, warnings func() []condition.Warning) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { s.stall.run(ctx) })
 	wg.Go(func() { s.measureLinks(ctx) })
 
 	for s.conf.Clock.AwaitTick(ctx, Interval(s.conf.Meta.State())) {
-		s.Send(ctx)
+		s.Send(ctx, warnings)
 	}
 }
 
-// Send sends one heartbeat, and waits up to one interval for the response.
-func (s *Sender) Send(ctx context.Context) {
+// Send sends one heartbeat, and waits up to one interval for the response. warnings is as in Run.
+func (s *Sender) Send(ctx context.Context, warnings func() []condition.Warning) {
 	s.sending <- struct{}{}
 	defer func() { <-s.sending }()
 
-	m := s.measure()
+	m := s.measure(warnings)
 	s.last.Store(m)
 	defer s.updateFull(m.Space)
 
@@ -139,7 +136,7 @@ func (s *Sender) Send(ctx context.Context) {
 
 // measure builds a heartbeat. As a side effect it reads the clock, which must be read
 // regularly to tell steps from drift. The caller holds s.sending.
-func (s *Sender) measure() *Message {
+func (s *Sender) measure(warnings func() []condition.Warning) *Message {
 	dir := s.conf.Dir
 	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time()}
 	m.CPU, m.Cores = s.conf.CPU()
@@ -148,7 +145,7 @@ func (s *Sender) measure() *Message {
 	m.Free, _ = dir.Free() // 0 if unknown
 	m.Space = dir.Space()
 	m.Stores = s.conf.Stores()
-	m.Warnings = s.Warnings()
+	m.Warnings = warnings()
 	m.Uptime = s.conf.Uptime()
 	m.History = s.conf.History.Report()
 	m.MinPartitions = s.conf.MinPartitions
