@@ -84,10 +84,9 @@ func (s *controllerSync) syncWithController(ctx context.Context) bool {
 		return false
 	}
 
-	for attempt := 0; s.meta.ReadIndex(ctx) != nil; attempt++ {
-		if !delay.Backoff(ctx, attempt) {
-			return false
-		}
+	untilStopped := delay.Policy{If: func(error) bool { return true }}
+	if delay.Retry(ctx, untilStopped, func() error { return s.meta.ReadIndex(ctx) }) != nil {
+		return false
 	}
 
 	if err := s.upgrades.CheckPeers(ctx); err != nil {

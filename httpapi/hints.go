@@ -1,7 +1,7 @@
 package httpapi
 
 import (
-	"encoding/json"
+	"encoding/json/v2"
 	"strconv"
 	"time"
 
@@ -53,7 +53,7 @@ func adjustTeam(c *call, _ rest.TeamPath, in rest.NewAdjustment) (*rest.Adjustme
 }
 
 // parseValue decodes an adjustment's value. A time is returned in nanoseconds.
-func parseValue(kind view.AdjustmentKind, raw json.RawMessage) (value int64, err error) {
+func parseValue(kind view.AdjustmentKind, raw []byte) (value int64, err error) {
 	if raw == nil {
 		return 0, nil
 	}

@@ -22,15 +22,17 @@ func (s *Service) Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID
 	}
 	m, _ := s.meta.State().Member(to)
 	act = act.Describe("partition.transfer", fmt.Sprint("partition/", p), "to "+m.Name)
-	for attempt := 0; ; attempt++ {
+
+	// Rebalancing in progress, for example after an undrain, may override the choice at once.
+	var overridden bool
+	return delay.Retry(ctx, delay.Policy{If: func(error) bool { return overridden }}, func() (err error) {
+		overridden = false
 		if err := s.setPreferred(ctx, act, p, to); err != nil {
 			return err
 		}
-		// Rebalancing in progress, for example after an undrain, may override the choice at once.
-		if overridden, err := s.awaitLeader(ctx, p, to); !overridden || !delay.Backoff(ctx, attempt) {
-			return err
-		}
-	}
+		overridden, err = s.awaitLeader(ctx, p, to)
+		return err
+	})
 }
 
 // CheckCanLead returns Conflict if a node is not alive, is draining, or is barred from leading.
@@ -54,7 +56,9 @@ func (s *Service) CheckCanLead(ctx context.Context, id fsm.NodeID) error {
 
 // setPreferred commits a partition's preferred leader. The current leader then transfers the leadership.
 func (s *Service) setPreferred(ctx context.Context, act audit.Act, p fsm.PartitionID, to fsm.NodeID) error {
-	for attempt := 0; ; attempt++ {
+	var rowChanged bool // since it was read
+	return delay.Retry(ctx, delay.Policy{If: func(error) bool { return rowChanged }}, func() error {
+		rowChanged = false
 		row, ok := s.meta.State().Partition(p)
 		if !ok {
 			return errNoPartition(p)
@@ -75,11 +79,9 @@ func (s *Service) setPreferred(ctx context.Context, act audit.Act, p fsm.Partiti
 		}
 
 		_, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &table.SetTargets{Changes: changes}})
-		// Conflict means that one of the rows has changed since it was read.
-		if err == nil || fsm.KindOf(err) != fsm.Conflict || !delay.Backoff(ctx, attempt) {
-			return err
-		}
-	}
+		rowChanged = err != nil && fsm.KindOf(err) == fsm.Conflict
+		return err
+	})
 }
 
 // withPreferred returns the change of a row's preferred leader, and whether that node is a voter.

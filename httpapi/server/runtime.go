@@ -18,8 +18,7 @@ const (
 	// little, so Go's default of 100 would spend much memory to save little CPU.
 	gcPercent = 50
 	// gcHeadroom is the bytes by which a small heap may grow. With gcPercent alone, a busy node with 20 MB of data
-	// would collect several times a second. The headroom is resident memory, which "bench compare" holds to that of
-	// version 1.1.0.
+	// would collect several times a second. More headroom would cost as much resident memory.
 	gcHeadroom = 48 << 20
 	// gcHeadroomDivisor limits the headroom to a fraction of the memory of a small machine.
 	gcHeadroomDivisor = 16

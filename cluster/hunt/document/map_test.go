@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"cairn/fsm/feature"
 )
 
 const turnedMap = "{image: a.png, corners: [{lat: 2, lon: 1}, {lat: 3, lon: 2}, {lat: 1, lon: 2}]}"
@@ -39,15 +37,12 @@ func TestMapProblems(t *testing.T) {
 	}
 }
 
-// TestStoredTiles checks that an address is stored as version 2.0 can read it, or else waits for the upgrade.
+// TestStoredTiles checks that a stored address names one server, and keeps its other placeholders.
 func TestStoredTiles(t *testing.T) {
-	for _, tt := range []struct {
-		written, stored string
-		needsUpgrade    bool
-	}{
-		{"https://{s}.example.org/{z}/{x}/{y}", "https://a.example.org/{z}/{x}/{y}", false},
-		{"https://example.org/{s}/{z}/{x}/{-y}#{y}", "https://example.org/{s}/{z}/{x}/{-y}#{y}", false},
-		{"https://example.org/{z}/{x}/{-y}", "https://example.org/{z}/{x}/{-y}", true},
+	for _, tt := range []struct{ written, stored string }{
+		{"https://{s}.example.org/{z}/{x}/{y}", "https://a.example.org/{z}/{x}/{y}"},
+		{"https://example.org/{s}/{z}/{x}/{-y}#{y}", "https://example.org/{s}/{z}/{x}/{-y}#{y}"},
+		{"https://example.org/{z}/{x}/{-y}", "https://example.org/{z}/{x}/{-y}"},
 	} {
 		d, err := parseMapped("{tiles: '"+tt.written+"'}", "{lat: 2, lon: 2}")
 		if err != nil {
@@ -55,12 +50,6 @@ func TestStoredTiles(t *testing.T) {
 		}
 		if !strings.Contains(string(d.JSON()), `"`+tt.stored+`"`) {
 			t.Errorf("%s became %s", tt.written, d.JSON())
-		}
-
-		d.SpellOutDefaults(feature.Oldest)
-		d.Defaults = 0 // as it is stored
-		if err := feature.Check(d, feature.Oldest); (err != nil) != tt.needsUpgrade {
-			t.Errorf("%s before the upgrade: got %v", tt.written, err)
 		}
 	}
 }

@@ -41,7 +41,7 @@ type combinedPlan struct {
 func (e *Editor) CheckCombined(
 	ctx context.Context, act audit.Act, hunt fsm.HuntRef, change *Combined,
 ) (next *document.Document, _ error) {
-	err := standings.RetryCheck(func() error {
+	err := standings.RetryCheck(ctx, func() error {
 		plan, err := e.planCombined(ctx, act, hunt, change)
 		if err != nil {
 			return err

@@ -25,7 +25,7 @@ func (e *Editor) checkResults(ctx context.Context, act audit.Act, cmd controller
 
 	// The caller of Put has just read the catalog. Any other command could meet a change that this node has not seen.
 	current := edit != nil
-	return standings.RetryCheck(func() error {
+	return standings.RetryCheck(ctx, func() error {
 		if !current {
 			if err := e.meta.ReadIndex(ctx); err != nil {
 				return err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
@@ -278,13 +279,14 @@ func leadingPlaces(places []show.PlaceChange, team fsm.TeamID) []show.PlaceChang
 const checkAttempts = 3
 
 // RetryCheck calls check again if the hunt was edited during its comparison. check must then read the new version.
-func RetryCheck(check func() error) error {
-	for range checkAttempts {
-		if err := check(); !errors.Is(err, game.ErrEdited) {
-			return err
-		}
+func RetryCheck(ctx context.Context, check func() error) error {
+	wasEdited := func(err error) bool { return errors.Is(err, game.ErrEdited) }
+	noPause := func(int, error) time.Duration { return 0 }
+	err := delay.Retry(ctx, delay.Policy{If: wasEdited, Attempts: checkAttempts, Pause: noPause}, check)
+	if wasEdited(err) {
+		return errNotCompared
 	}
-	return errNotCompared
+	return err
 }
 
 var (

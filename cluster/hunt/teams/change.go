@@ -60,7 +60,7 @@ func (s *Service) checkResults(ctx context.Context, session *access.Session, pat
 	}
 
 	load := session.Load
-	return standings.RetryCheck(func() error {
+	return standings.RetryCheck(ctx, func() error {
 		if err := load(ctx); err != nil {
 			return err
 		}

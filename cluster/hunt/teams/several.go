@@ -118,7 +118,7 @@ func (s *Service) CheckPatches(ctx context.Context, session *access.Session, pat
 	earliest := slices.MinFunc(patches, func(a, b game.PatchTeam) int { return cmp.Compare(startOf(a), startOf(b)) })
 
 	load := session.Load
-	return standings.RetryCheck(func() error {
+	return standings.RetryCheck(ctx, func() error {
 		if err := load(ctx); err != nil {
 			return err
 		}
