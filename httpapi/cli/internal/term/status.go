@@ -35,7 +35,7 @@ type StatusLine struct {
 	updated time.Time // when status was set
 	active  time.Time // when the command last showed or read something
 	midLine bool      // the regular output has not ended its line, as with a question
-	blocked int       // the reads of the terminal and the writes to a pipe that are in progress
+	blocked int       // the reads of the terminal that are in progress
 	stopped bool
 }
 
@@ -169,7 +169,7 @@ func (l *StatusLine) writeAbove(terminal io.Writer, p []byte) (int, error) {
 	return n, err
 }
 
-// yield keeps the elapsed time off the terminal while another party may use it, until resume is called.
+// yield keeps the elapsed time off the terminal while the user may type, until resume is called.
 func (l *StatusLine) yield() (resume func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -187,7 +187,8 @@ func (l *StatusLine) yield() (resume func()) {
 }
 
 // Output returns the writer that a command must use in place of its standard output or error, so that the status line
-// makes room for what it writes. That includes a pipe, whose reader may write to the same terminal, as a pager does.
+// makes room for what it writes. The first write to a pipe stops the line, because the pipe's reader, such as grep or a
+// pager, may write to the same terminal at any later time.
 func (l *StatusLine) Output(w io.Writer) io.Writer {
 	f, ok := w.(*os.File)
 	if !ok || !l.screen.TTY {
@@ -215,7 +216,7 @@ type pipeOutput struct {
 }
 
 func (o *pipeOutput) Write(p []byte) (int, error) {
-	defer o.line.yield()()
+	o.line.Stop()
 	return o.pipe.Write(p)
 }
 

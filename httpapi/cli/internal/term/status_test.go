@@ -105,3 +105,18 @@ func TestPagerIsNotOverwritten(t *testing.T) {
 		wantSent(t, "while the pipe is full", sent(), "|Working ... 1s|")
 	})
 }
+
+func TestNoStatusAfterOutputToAPipe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, sent := startLine(t, true)
+		l.Update(fixed("reading"))
+		fmt.Fprintln(&pipeOutput{l, io.Discard}, "a row")
+		wantSent(t, "at the first row", sent(), "|reading|")
+
+		time.Sleep(time.Second)
+		l.Update(fixed("listing"))
+		time.Sleep(time.Minute)
+		l.Printf("a warning")
+		wantSent(t, "after the first row", sent(), "a warning\n")
+	})
+}
