@@ -179,11 +179,17 @@ func mediaDelete(a *command.App) *cobra.Command {
 	return c.Cmd.Report("")
 }
 
-// uploadProgress returns functions that update and remove a status line.
+// uploadProgress returns functions that update and remove a status line. After the last byte, the line says that the
+// server is working, which can take much longer than the upload.
 func uploadProgress(a *command.App) (progress func(sent, total int64), done func()) {
 	line := a.StatusLine()
 	began := time.Now()
 	return func(sent, total int64) {
+		if sent >= total {
+			line.Clear() // or the limit on the rate of updates could drop this last one
+			line.Update(func(int) string { return "Uploaded; the server is working" })
+			return
+		}
 		line.Update(func(columns int) string {
 			const label = "Uploading, in KiB: "
 			return label + term.Bar(max(columns-len(label), 0), int(sent>>10), int(total>>10), time.Since(began))
