@@ -101,38 +101,43 @@ func (c *Builder) stream(
 	ctx context.Context, params, out any, table func() *term.Table, footer func(p *term.Page, more bool),
 ) error {
 	screen := term.NewScreen(c.app.Stdout, c.app.Getenv)
-	text := term.NewPage(screen)
-	var parts term.TableParts
+	var whole term.LongTable
+	defer whole.Close()
 	token := reflect.ValueOf(out).Elem().FieldByName("NextPageToken")
-
-	printed := 0
-	printPart := func(last bool) error {
-		more := !token.IsZero()
-		token.SetZero() // no flag takes it
-		if c.app.WantsJSON() {
-			return c.app.printJSONPart(out, printed == 0, last)
-		}
-		text.TablePart(&parts, table(), last)
-		if last {
-			footer(text, more)
-		}
-		return text.Flush()
-	}
-
-	// On a terminal, the rows themselves show the progress.
 	status := c.app.StatusLine()
 	defer status.Clear()
+
+	read := 0
 	err := readList(ctx, c.Client, c.op, params, c.Limit, out, func(rows int) error {
-		err := printPart(false)
-		if printed += rows; !screen.TTY {
-			status.Update(func(int) string { return "Listed " + term.Count(printed, "row") })
+		first := read == 0
+		read += rows
+
+		// JSON on a terminal shows the progress by itself.
+		if !c.app.WantsJSON() || !screen.TTY {
+			status.Update(func(int) string { return "Read " + term.Count(read, "row") })
 		}
-		return err
+		if c.app.WantsJSON() {
+			token.SetZero()
+			return c.app.printJSONPart(out, first, false)
+		}
+		return whole.Add(table())
 	})
 	if err != nil {
 		return err
 	}
-	return printPart(true)
+
+	more := !token.IsZero()
+	token.SetZero() // no flag takes it
+	status.Clear()
+	if c.app.WantsJSON() {
+		return c.app.printJSONPart(out, read == 0, true)
+	}
+	if err := whole.Print(screen, table()); err != nil {
+		return err
+	}
+	text := term.NewPage(screen)
+	footer(text, more)
+	return text.Flush()
 }
 
 // printJSONPart prints a part of a list, so that all parts together are what PrintJSON prints for the whole list. The

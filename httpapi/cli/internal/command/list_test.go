@@ -16,7 +16,7 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestStream checks that a list is printed while it is read, and that its parts add up to the whole list.
+// TestStream checks that JSON is printed while it is read, and that the parts of a list add up to the whole list.
 func TestStream(t *testing.T) {
 	const pageRows = 700
 	for _, total := range []int{0, 1, rest.MaxPage, rest.MaxPage + 1, 5 * pageRows} {
@@ -50,13 +50,7 @@ func TestStream(t *testing.T) {
 				Client: &client.Client{Addrs: []string{"http://node"}, HTTP: &http.Client{Transport: transport(serve)}},
 			}
 			part := new(rest.AuditLog)
-			table := func() *term.Table {
-				rows := term.NewTable("ID", "ACTION")
-				for _, r := range part.Records {
-					rows.Add(r.ID, "a")
-				}
-				return rows
-			}
+			table := func() *term.Table { return tableOf(part.Records) }
 			if err := b.stream(t.Context(), rest.AuditParams{}, part, table, func(*term.Page, bool) {}); err != nil {
 				t.Fatal(err)
 			}
@@ -67,13 +61,29 @@ func TestStream(t *testing.T) {
 		if err := writeJSON(&want, all); err != nil || stream("json") != want.String() {
 			t.Errorf("%d rows: the JSON differs from that of the whole list: %v", total, err)
 		}
-		if text := stream("table"); strings.Count(text, "\n") != total+1 || strings.Count(text, "ACTION") != 1 {
-			t.Errorf("%d rows: the table is %.200q", total, text)
-		}
 		if maxHeld > rest.MaxPage {
 			t.Errorf("%d rows: %d were held back", total, maxHeld)
 		}
+
+		want.Reset()
+		err := tableOf(all.Records).Write(&want, 0, func(s string) string { return s })
+		if text := stream("table"); err != nil || text != want.String() {
+			t.Errorf("%d rows: the table is %.200q, want %.200q: %v", total, text, &want, err)
+		}
 	}
+}
+
+// tableOf has a column that is always empty, and a column that only one late row fills and widens.
+func tableOf(records []rest.AuditRecord) *term.Table {
+	rows := term.NewTable("EMPTY", "ID", "LATE", "ACTION")
+	for _, r := range records {
+		late := "-"
+		if r.ID == "id-2500" {
+			late = "a \"late\" cell, 漢字"
+		}
+		rows.Add("-", r.ID, late, "a")
+	}
+	return rows.WithoutEmpty("EMPTY", "LATE")
 }
 
 type transport func(*http.Request) (*http.Response, error)

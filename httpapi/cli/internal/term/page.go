@@ -26,12 +26,6 @@ func (p *Page) Table(t *Table) {
 	t.Write(&p.text, columns, p.screen.Bold) // a Buffer's Write cannot fail
 }
 
-// TablePart appends a part of a table that fits the screen.
-func (p *Page) TablePart(parts *TableParts, t *Table, last bool) {
-	columns, _ := p.screen.size()
-	parts.write(&p.text, t, last, columns, p.screen.Bold) // a Buffer's Write cannot fail
-}
-
 // String returns what has been appended.
 func (p *Page) String() string { return p.text.String() }
 

@@ -104,35 +104,26 @@ const minCut = 12
 // Write prints the table. If limit is not 0, the widest columns are truncated, down to minCut,
 // until a line fits in limit cells.
 func (t *Table) Write(w io.Writer, limit int, bold func(string) string) error {
-	return new(TableParts).write(w, t, true, limit, bold)
-}
-
-// TableParts prints tables with the same columns as the parts of one table. A column can grow wider from one part to
-// the next. If there are several parts, empty columns remain, because a later part may fill them.
-type TableParts struct {
-	widths []int // of the previous part
-}
-
-func (p *TableParts) write(w io.Writer, t *Table, last bool, limit int, bold func(string) string) error {
-	first := p.widths == nil
-	if first && last {
-		t.removeEmpty()
-	}
-	p.widths = t.widths(p.widths, limit)
-
-	var out []byte
-	if first {
-		var titles []string
-		for _, c := range t.columns {
-			titles = append(titles, c.title)
-		}
-		out = append(out, bold(string(t.appendRow(nil, titles, p.widths)))+"\n"...)
-	}
-	for _, row := range t.rows {
-		out = append(t.appendRow(out, row, p.widths), '\n')
-	}
-	_, err := w.Write(out)
+	t.removeEmpty()
+	widths := t.widths(limit)
+	_, err := w.Write(t.appendRows([]byte(bold(t.head(widths))+"\n"), widths))
 	return err
+}
+
+// head returns the line of the titles, without its line break.
+func (t *Table) head(widths []int) string {
+	var titles []string
+	for _, c := range t.columns {
+		titles = append(titles, c.title)
+	}
+	return string(t.appendRow(nil, titles, widths))
+}
+
+func (t *Table) appendRows(out []byte, widths []int) []byte {
+	for _, row := range t.rows {
+		out = append(t.appendRow(out, row, widths), '\n')
+	}
+	return out
 }
 
 // appendRow appends a line without its line break.
@@ -158,12 +149,11 @@ func (t *Table) appendRow(out []byte, cells []string, widths []int) []byte {
 	return out[:start+len(bytes.TrimRight(out[start:], " "))]
 }
 
-// widths returns the width of each column in cells, as Write describes it. atLeast may be nil.
-func (t *Table) widths(atLeast []int, limit int) []int {
+// widths returns the width of each column in cells, as Write describes it.
+func (t *Table) widths(limit int) []int {
 	widths := make([]int, len(t.columns))
-	copy(widths, atLeast)
 	for i, c := range t.columns {
-		widths[i] = max(widths[i], Width(c.title))
+		widths[i] = Width(c.title)
 	}
 	for _, row := range t.rows {
 		for i, cell := range row {
