@@ -5,18 +5,25 @@ package simulation
 import (
 	"bytes"
 	"context"
+	"errors"
 	"image"
 	"image/jpeg"
+	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"cairn/cluster"
 	"cairn/cluster/clustertest"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/organize"
+	"cairn/fsm"
+	"cairn/fsm/partition"
 )
 
 // thumbnailSim has four nodes, of which three are replicas. Each node has drawn the thumbnail of a submitted photo.
@@ -186,6 +193,62 @@ func TestThumbnailIsErasedOnANodeThatMissedTheErasure(t *testing.T) {
 			s.net.isolate(s.nodes[absent].name, false)
 			time.Sleep(10 * time.Minute)
 			s.wantCached("after its return", false, 0, 1, 2, 3)
+		})
+	}
+}
+
+// fetchWarnings is a log that counts the warnings about failed downloads.
+type fetchWarnings struct{ atomic.Int32 }
+
+func (w *fetchWarnings) Write(line []byte) (int, error) {
+	if bytes.Contains(line, []byte("cannot fetch a file for a download")) {
+		w.Add(1)
+	}
+	return len(line), nil
+}
+
+func TestOnlyAReferencedFileIsReportedAsLost(t *testing.T) {
+	for _, objects := range []*bucket{nil, {}} {
+		var warnings fetchWarnings
+		tune := func(_ *simNode, c *cluster.Config) {
+			log := slog.New(slog.NewTextHandler(&warnings, nil))
+			c.Logger = log
+			c.Attach = func(e engine.Engine) engine.Hooks {
+				game := hunt.New(e, hunt.Config{SpreadHunts: true, Logger: log})
+				return gameHooks{game.Hooks(), e, game}
+			}
+			if objects != nil {
+				c.Objects = objects
+			}
+		}
+		withThumbnail(t, tune, func(s *thumbnailSim) {
+			var f *media.File
+			s.asStaff(func(ctx context.Context, staff *gameSession) (err error) {
+				f, err = staff.game.Media.Find(ctx, staff.Session, clustertest.MediaID(s.photo))
+				return err
+			})
+			open := func(node int) (err error) {
+				s.staff(node, "h", "", func(ctx context.Context, staff *gameSession) error {
+					_, err = staff.game.Media.Open(ctx, staff.Session, f)
+					return nil
+				})
+				return err
+			}
+
+			// A purge that leaves the reference is a loss.
+			s.do("lose the photo", func(ctx context.Context) error {
+				return s.live(0).Blobs.Purge(ctx, s.hunt, []partition.Blob{f.Blob})
+			})
+			if err := open(0); fsm.KindOf(err) != fsm.Unavailable || warnings.Swap(0) != 1 {
+				s.t.Errorf("a lost photo: got %v, want Unavailable and one warning", err)
+			}
+
+			s.withdraw(s.photo)
+			for node := range s.nodes {
+				if err := open(node); !errors.Is(err, media.ErrNoFile) || warnings.Load() != 0 {
+					s.t.Errorf("a withdrawn photo on node %d: got %v and %d warnings", node, err, warnings.Load())
+				}
+			}
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/access/permission"
+	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -115,14 +116,9 @@ func (s *Service) visiblePhotos(
 }
 
 func (s *Service) exportAlbumFile(ctx context.Context, hunt fsm.HuntRef, w *zip.Writer, f *albumFile) error {
-	// The photo may have been erased since the album was read. Its partition is asked only if no copy is found.
-	var content io.ReadCloser
-	content, err := s.engine.Blobs().Open(ctx, hunt, f.File)
+	content, err := s.openFile(ctx, hunt, f.File)
 	if err != nil {
-		content, _, err = s.openUpload(ctx, hunt, f.Position.Team, f.File.Hash)
-	}
-	if err != nil || content == nil {
-		return err
+		return call.IgnoreNotFound(err) // the photo may have been erased since the album was read
 	}
 	defer content.Close()
 

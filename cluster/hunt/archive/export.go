@@ -163,7 +163,7 @@ func (s *Service) openFile(
 	ctx context.Context, hunt fsm.HuntRef, b partition.Blob,
 ) (content io.ReadSeekCloser, err error) {
 	err = retry(ctx, func(context.Context) error {
-		content, err = s.engine.Blobs().Open(ctx, hunt, b)
+		content, err = s.media.OpenBlob(ctx, hunt, b)
 		return err
 	})
 	return content, err

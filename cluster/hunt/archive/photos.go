@@ -124,7 +124,7 @@ func (s *Service) openUpload(
 	}
 
 	content, err = s.openFile(ctx, hunt, found[0])
-	return content, extensions[found[0].Type], err
+	return content, extensions[found[0].Type], call.IgnoreNotFound(err) // it may have been erased just now
 }
 
 // maxNamePart keeps a name of two parts below the 255 bytes that file systems allow.

@@ -2,7 +2,10 @@ package media
 
 import (
 	"context"
+	"encoding/hex"
+	"errors"
 	"io"
+	"io/fs"
 	"slices"
 
 	"cairn/cluster/engine"
@@ -170,7 +173,35 @@ func (s *Service) HuntFile(ctx context.Context, ref fsm.HuntRef, hash compiled.M
 
 // Open returns the content of a result of Find. ctx bounds only the call.
 func (s *Service) Open(ctx context.Context, session *access.Session, f *File) (io.ReadSeekCloser, error) {
-	return s.engine.Blobs().Open(ctx, session.Ref(), f.Blob)
+	return s.OpenBlob(ctx, session.Ref(), f.Blob)
+}
+
+// OpenBlob returns the content of a reference, or ErrNoFile if the file has been removed since the reference was read.
+// It authorizes nothing. ctx bounds only the call.
+func (s *Service) OpenBlob(ctx context.Context, hunt fsm.HuntRef, b partition.Blob) (io.ReadSeekCloser, error) {
+	content, err := s.engine.Blobs().Open(ctx, hunt, b)
+	if err == nil || ctx.Err() != nil {
+		return content, err
+	}
+
+	// The request's earlier read barrier may precede the removal, so this read has a new barrier.
+	switch removed, readErr := isRemoved(engine.WithBarrier(ctx), s.engine, hunt, b); {
+	case removed:
+		return nil, ErrNoFile
+	case readErr == nil && errors.Is(err, fs.ErrNotExist):
+		s.log.Warn("cannot fetch a file for a download", "hunt", hunt.ID,
+			"hash", hex.EncodeToString(b.Hash[:]), "err", "no source has an intact copy")
+	}
+	return nil, err
+}
+
+// isRemoved reads whether a reference is gone, alone or with its team or hunt. It is false after an error.
+func isRemoved(ctx context.Context, e engine.Engine, hunt fsm.HuntRef, b partition.Blob) (bool, error) {
+	found, err := call.ReadBlob(ctx, e, hunt, b.Team, b.Hash)
+	if fsm.KindOf(err) == fsm.NotFound {
+		return true, nil
+	}
+	return err == nil && len(found) == 0, err
 }
 
 // Delete removes a file of the hunt, and the photos with this id. It is Conflict if the document

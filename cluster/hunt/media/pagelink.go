@@ -124,6 +124,6 @@ func (b Bundle) ReadAt(p []byte, offset int64) (int, error) {
 
 // Open returns the bundle of a grant. ctx bounds only the call.
 func (s *Pages) Open(ctx context.Context, g *PageGrant) (Bundle, error) {
-	content, err := s.engine.Blobs().Open(ctx, g.hunt, g.blob)
+	content, err := s.media.OpenBlob(ctx, g.hunt, g.blob)
 	return Bundle{content, g.blob.Size}, err
 }

@@ -109,7 +109,7 @@ func (s *Service) hasPosition(ctx context.Context, hunt fsm.HuntRef, hash compil
 		return false, nil
 	}
 
-	content, err := s.engine.Blobs().Open(ctx, hunt, b)
+	content, err := s.OpenBlob(ctx, hunt, b)
 	if err != nil {
 		return false, err
 	}

@@ -21,6 +21,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"io/fs"
 	"log/slog"
 	"slices"
 	"sync"
@@ -155,6 +156,9 @@ func (s *Service) Stats() Stats {
 // Open implements engine.Blobs: it opens the content of the reference b for reading. If this node has no copy, it first
 // fetches the whole file into its cache, once for all concurrent readers. The error is Unavailable if that fails, or is
 // not finished when ctx ends.
+//
+// If no source has an intact copy, the error also matches fs.ErrNotExist, and nothing is logged. That is normal after a
+// purge, so only a caller that reads the reference again can tell whether the file is lost.
 func (s *Service) Open(ctx context.Context, hunt fsm.HuntRef, b partition.Blob) (io.ReadSeekCloser, error) {
 	defer admission.Pause(ctx).Resume()
 
@@ -186,13 +190,22 @@ func (s *Service) open(ctx context.Context, hunt fsm.HuntRef, b partition.Blob) 
 		return nil, fsm.Errorf(fsm.Unavailable, "this node is still fetching the file; try again")
 	}
 
+	failure := fsm.Errorf(fsm.Unavailable, "this node could not get a copy of the file; try again")
+	if b.Location != "" {
+		failure = fsm.Errorf(fsm.Unavailable, "this node could not get the file from the object store; try again")
+	}
+	if errors.Is(err, errLost) {
+		return nil, noCopyError{failure}
+	}
 	s.conf.Log.Warn("cannot fetch a file for a download", "hunt", hunt.ID,
 		"hash", hex.EncodeToString(b.Hash[:]), "err", err)
-	if b.Location != "" {
-		return nil, fsm.Errorf(fsm.Unavailable, "this node could not get the file from the object store; try again")
-	}
-	return nil, fsm.Errorf(fsm.Unavailable, "this node could not get a copy of the file; try again")
+	return nil, failure
 }
+
+// noCopyError makes an error match fs.ErrNotExist, and keeps its message.
+type noCopyError struct{ error }
+
+func (e noCopyError) Unwrap() []error { return []error{e.error, fs.ErrNotExist} }
 
 // sources returns the places from which a file can be fetched: the object store if the reference has a Location, and
 // otherwise the given nodes. It fails if the Location is in a store that this node is not configured with.
