@@ -16,7 +16,7 @@ formatters:
   settings:
     gofumpt:
       module-path: cairn
-      extra: {group-params: true, clothe-returns: true}
+      extra: {group-params: true, clothe-returns: true, balance-calls: true}
 
 linters:
   default: none

@@ -96,7 +96,8 @@ func (m *clockMonitor) warnings() []condition.Warning {
 	}
 	return []condition.Warning{condition.ClockBehind.Warn(
 		"The clock is behind the stored data: %s at %s, which is in its future.",
-		event, latest.Std().Format(time.RFC3339))}
+		event, latest.Std().Format(time.RFC3339),
+	)}
 }
 
 // logIfBehind logs the warning at most once per timeLogInterval. It is not safe for concurrent use.

@@ -59,7 +59,8 @@ func (t *logTimeMonitor) update(now fsm.Time) {
 	for _, id := range ahead[:min(len(ahead), maxTimeWarnings)] {
 		t.log.Error(
 			`a hunt's time is ahead of the clock and stands still: if the clock is right, run "cairn hunt repair-time"`,
-			"hunt", id, "log_time", times[id], "ahead", times[id].Std().Sub(now.Std()).Round(time.Second))
+			"hunt", id, "log_time", times[id], "ahead", times[id].Std().Sub(now.Std()).Round(time.Second),
+		)
 	}
 	t.ahead = ahead
 	t.logged = time.Now()

@@ -55,13 +55,15 @@ func (m *imageMonitor) saveTermsNow(ctx context.Context) {
 func (m *imageMonitor) warnings() (warnings []condition.Warning) {
 	if !m.foundAt.IsZero() && time.Since(m.foundAt) < oldImageWarningTime {
 		warnings = append(warnings, condition.OldImage.Warn(
-			"The node was started from an older copy of its data directory, or its disk has lost writes."))
+			"The node was started from an older copy of its data directory, or its disk has lost writes.",
+		))
 	}
 	if lost := m.diverged.Load(); lost != nil && len(lost.groups) > 0 {
 		warnings = append(warnings, condition.WritesLost.Warn(
 			"The cluster has continued without writes that this node had in %s. Another node had "+
 				"forgotten them, as after a start from an old disk image. This node's state with those writes is in "+
-				"quarantine/, and its replicas are rebuilt. %s", strings.Join(lost.groups, ", "), lost.hunts))
+				"quarantine/, and its replicas are rebuilt. %s", strings.Join(lost.groups, ", "), lost.hunts,
+		))
 	}
 	return warnings
 }

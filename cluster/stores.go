@@ -131,7 +131,8 @@ func (all storeMonitors) warnings() (warnings []condition.Warning) {
 		}
 		if reason := strings.TrimSuffix(s.Retention(), "."); reason != "" {
 			warnings = append(warnings, condition.StoreKeepsVersions.Warn(
-				"The store for %s, %s, keeps deleted objects as old versions: %s.", s.Use, s.URL, reason))
+				"The store for %s, %s, keeps deleted objects as old versions: %s.", s.Use, s.URL, reason,
+			))
 		}
 	}
 	return warnings

@@ -74,7 +74,8 @@ func (c *warningCollector) all() (warnings []condition.Warning) {
 	}
 	if c.blobs.StoreSlow() {
 		add(condition.StoreSlow.Warn(
-			"The store for media is slow: an upload or a download has recently waited more than 10 seconds for it."))
+			"The store for media is slow: an upload or a download has recently waited more than 10 seconds for it.",
+		))
 	}
 	if c.hooks.LacksMemory() {
 		add(condition.MemoryLow.Warn("The hunts in play need more memory than there is."))
@@ -90,7 +91,8 @@ func (c *warningCollector) all() (warnings []condition.Warning) {
 	}
 	if c.hostReplaced.Load() {
 		add(condition.HostReplaced.Warn(
-			"A proxy replaces the Host header, so the sockets of phones are rejected and they poll instead."))
+			"A proxy replaces the Host header, so the sockets of phones are rejected and they poll instead.",
+		))
 	}
 	return warnings
 }

@@ -59,7 +59,8 @@ func (s *Service) formerWarnings() (warnings []condition.Warning) {
 	urls := s.formerURLs(*cleared)
 	for _, url := range urls[:min(len(urls), maxFormerShown)] {
 		warnings = append(warnings, condition.BackupFormer.Warn(
-			"Backups no longer go to %s. Those that are there never expire, and keep data that was erased since.", url))
+			"Backups no longer go to %s. Those that are there never expire, and keep data that was erased since.", url,
+		))
 	}
 	return warnings
 }

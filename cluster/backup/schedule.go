@@ -148,7 +148,8 @@ func (s *Service) TakeLast(ctx context.Context) error {
 	case err != nil:
 		// The cause is not wrapped, because its kind would choose an exit code that invites a retry.
 		return fmt.Errorf(
-			"the last backup failed, so the latest changes may be only in the data directory; keep it: %v", err)
+			"the last backup failed, so the latest changes may be only in the data directory; keep it: %v", err,
+		)
 	case s.Stats().Mismatches > 0:
 		s.conf.Log.Warn("the destination of the last backup is behind, ahead or forked; keep the data directory")
 	default:

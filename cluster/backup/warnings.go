@@ -33,11 +33,14 @@ const (
 
 var (
 	warnAbsent = condition.BackupAbsent.Warn(
-		"No backups are scheduled, and none was downloaded in the last 7 days.")
+		"No backups are scheduled, and none was downloaded in the last 7 days.",
+	)
 	warnYielding = condition.BackupAbsent.Warn(
-		"The disk is nearly full, so the local backups have stopped, and give their space to play.")
+		"The disk is nearly full, so the local backups have stopped, and give their space to play.",
+	)
 	warnUnencrypted = condition.BackupUnencrypted.Warn(
-		"Scheduled backups are not encrypted, and hold the answers and the players' data.")
+		"Scheduled backups are not encrypted, and hold the answers and the players' data.",
+	)
 	warnSlow = condition.StoreSlow.Warn("The store for backups is slow: the latest backup took too long for the " +
 		"schedule. A longer --backup-every gives it more time.")
 	warnDamaged = condition.BackupDamaged.Warn("Parts of the stored backups are damaged or missing. " +
@@ -117,7 +120,8 @@ func (s *Service) Warnings() (warnings []condition.Warning) {
 		warnings = append(warnings, warnOverdue)
 	case s.local && needsCopy:
 		warnings = append(warnings, condition.BackupLocal.Warn(
-			"The backups in %s share this server's disk, and would be lost with it.", schedule.To.URL()))
+			"The backups in %s share this server's disk, and would be lost with it.", schedule.To.URL(),
+		))
 	}
 	if leads {
 		warnings = append(warnings, s.formerWarnings()...)
@@ -129,7 +133,8 @@ func (s *Service) Warnings() (warnings []condition.Warning) {
 	}
 	if leads && last.Lost > 0 {
 		warnings = append(warnings, condition.BackupIncomplete.Warn(
-			"The last backup lacks %d files, of which the cluster has no copy.", last.Lost))
+			"The last backup lacks %d files, of which the cluster has no copy.", last.Lost,
+		))
 	}
 	health := s.health.Load()
 	if health.damaged > 0 {

@@ -40,7 +40,8 @@ func (f *follower) read(t testing.TB, limit int, partitions ...*machine) (more b
 	var next []view.RangeCursor
 	for _, m := range partitions {
 		for _, page := range must(m.of(f.ref.ID, f.ref.Incarnation).ListEvents(
-			view.ListEvents{Cursors: f.cursors, Limit: limit})) {
+			view.ListEvents{Cursors: f.cursors, Limit: limit},
+		)) {
 			if page.Rewritten {
 				*f = *newFollower(f.ref, 3)
 				return true

@@ -177,7 +177,8 @@ func TestAcceptingClaimsOnlyMovesSolvesBack(t *testing.T) {
 		accepting.ClaimsAccepted = true
 		now := h.LogTime()
 		applyAt(t, h.machine, now, partition.InstallHunt(
-			h.ref.ID, h.ref.Incarnation, before.Version+1, fsm.Layout{}, uncompressed(&accepting)))
+			h.ref.ID, h.ref.Incarnation, before.Version+1, fsm.Layout{}, uncompressed(&accepting),
+		))
 
 		claiming := func() []fsm.TeamID {
 			return must(h.of(h.ref.ID, h.ref.Incarnation).ScanClaims(ScanClaims{})).Teams

@@ -22,16 +22,19 @@ func (a *Archive) HuntWarnings(h *compiled.Hunt) document.Problems {
 	all := document.Problems{{Path: "archive", Detail: message.New(
 		"an archive of Cairn 1.x lacks the hunt's owner, colleagues, judges, screens, webhooks, announcements and " +
 			"other runs. If the hunt was a later run, print its station sheets again, because they lead to the " +
-			"first run")}}
+			"first run",
+	)}}
 	if a.PrintedID != "" && a.PrintedID != h.ID {
 		all = append(all, document.Problem{Path: "id", Detail: message.New(
 			"the printed sheets lead to %s, but the hunt's id is now %s; print them again, or have an admin import "+
-				"the archive under its own id", a.PrintedID, h.ID)})
+				"the archive under its own id", a.PrintedID, h.ID,
+		)})
 	}
 	if a.Schedule != nil && (a.Schedule.State == "open" || a.Schedule.State == "paused") {
 		all = append(all, document.Problem{Path: "clues", Detail: message.New(
 			"an archive of Cairn 1.x lacks earlier unlock conditions; if you have changed any during play, " +
-				"unlock the clues that teams had through them")})
+				"unlock the clues that teams had through them",
+		)})
 	}
 	return all
 }
@@ -84,7 +87,8 @@ func (c *startCheck) warnings() (all document.Problems) {
 	for _, team := range c.found[:min(len(c.found), maxStartWarnings)] {
 		all = append(all, document.Problem{Path: "results", Detail: message.New(
 			"team %s has a solve from before its start, so it has no time and its rank may differ from the "+
-				"exported one; correct its start to give it a time", team)})
+				"exported one; correct its start to give it a time", team,
+		)})
 	}
 	return all
 }

@@ -39,7 +39,8 @@ var removalActions = []string{
 
 // unrestoredActions matches the acts that change nothing of what a restore brings back.
 var unrestoredActions = regexp.MustCompile(
-	`^(token|webhook|backup)\.|^hunt\.(export|trash|untrash|delete|restore|finish_restore)$`)
+	`^(token|webhook|backup)\.|^hunt\.(export|trash|untrash|delete|restore|finish_restore)$`,
+)
 
 // auditMargin is how long before a backup the comparison begins. It covers requests that were in progress, and clocks
 // that differ.

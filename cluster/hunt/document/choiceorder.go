@@ -107,7 +107,8 @@ var aboutLabels = lazyregexp.New(
 		`respuestas|opciones|reponses|a la fois|الاجابتان|كل من) )*` +
 		`(` + optionLabel + `(, |、))*` + optionLabel +
 		`(,? (and|or|nor|und|oder|noch|als auch|y|o|como|et|ou|ni|او) | ?[&とو] ?)` + optionLabel +
-		`( (only|both|are|sind|son|sont|correct|correctas|correctes|right|richtig|معا|صحيحتان)|の両方)*$`)
+		`( (only|both|are|sind|son|sont|correct|correctas|correctes|right|richtig|معا|صحيحتان)|の両方)*$`,
+)
 
 // RefersToOthers reports whether an option is about the other options of its question, as "all of the above" is.
 func RefersToOthers(option string) bool {

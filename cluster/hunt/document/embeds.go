@@ -17,7 +17,8 @@ type embedded struct {
 
 // embeddedUpload matches an inline image or link whose destination is an upload, or an img element with one.
 var embeddedUpload = lazyregexp.New(
-	`!?\[(?:\\.|[^\\\[\]])*\]\(<?media:[0-9a-f]{64}[^)\n]*\)|<(?i:img)\s[^<>]*media:[0-9a-f]{64}[^<>]*>`)
+	`!?\[(?:\\.|[^\\\[\]])*\]\(<?media:[0-9a-f]{64}[^)\n]*\)|<(?i:img)\s[^<>]*media:[0-9a-f]{64}[^<>]*>`,
+)
 
 // embeddedIn returns the uploads of a text, in order.
 func embeddedIn(markdown string) (list []embedded) {

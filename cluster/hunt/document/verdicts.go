@@ -78,15 +78,18 @@ func (d *Document) clueRevealsVerdicts(c *Clue, onRoute bool) (field string, det
 		return "require", message.New("clue %s needs several answers; let one answer solve it", c.name())
 	case c.HasKind(answer.Code) || c.HasKind(answer.Geo):
 		return "answers", message.New(
-			"clue %s takes a code or a check-in, which is confirmed at once; ask for another kind of answer", c.name())
+			"clue %s takes a code or a check-in, which is confirmed at once; ask for another kind of answer", c.name(),
+		)
 	case canBeWrong && d.attemptLimit(c) != 1:
 		return "attempts", message.New("clue %s allows several attempts; set the limit to 1", c.name())
 	case canBeWrong && onRoute && !d.Continues(c):
 		return "attempts", message.New(
-			"only a right answer to clue %s opens the next one; let teams continue after a wrong answer", c.name())
+			"only a right answer to clue %s opens the next one; let teams continue after a wrong answer", c.name(),
+		)
 	case onRoute && isJudged && countsAtOnce:
 		return "answers", message.New(
-			"rejecting an answer to clue %s would lock the next one; let all its answers wait for a judge", c.name())
+			"rejecting an answer to clue %s would lock the next one; let all its answers wait for a judge", c.name(),
+		)
 	case c.Scoring != nil || len(c.FirstSolves) > 0 || c.TimeDecay != nil:
 		return "points", message.New("the points of clue %s change with right answers; give it fixed points", c.name())
 	case c.HasKind(answer.Staff) && awardShows:

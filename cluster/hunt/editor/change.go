@@ -162,7 +162,8 @@ func (e *Editor) prepareEdit(
 	in.NewCode = true
 	if p, err = e.prepare(ctx, act, in, entry.Owner); err == nil {
 		p.Advice.Warnings = append(p.Advice.Warnings, document.Problem{Path: "registration_code", Detail: message.New(
-			"this code belongs to another class, so this class uses its own")})
+			"this code belongs to another class, so this class uses its own",
+		)})
 	}
 	return p, err
 }

@@ -94,7 +94,8 @@ func (e *Editor) prepareNew(
 	in.NewCode = true
 	if p, hash, err = e.prepareNew(ctx, act, in, from); err == nil {
 		p.Advice.Warnings = append(p.Advice.Warnings, document.Problem{Path: "registration_code", Detail: message.New(
-			"this code was generated for another hunt, so this hunt has got a new one")})
+			"this code was generated for another hunt, so this hunt has got a new one",
+		)})
 	}
 	return p, hash, err
 }

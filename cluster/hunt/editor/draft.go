@@ -399,7 +399,8 @@ func (e *Editor) codeHash(p *prepared, id fsm.HuntID, base *compiled.Hunt, mayAd
 	if hash == catalog.ForeignCode || (!generated && e.sharesCode(st, id, hash)) {
 		p.Advice.Warnings = append(p.Advice.Warnings, document.Problem{Path: "registration_code", Detail: message.New(
 			"the home page does not lead to this hunt with this code, because it was not generated for it; " +
-				"save the hunt without a code, and then have a new one generated")})
+				"save the hunt without a code, and then have a new one generated",
+		)})
 	}
 	return hash
 }

@@ -69,7 +69,8 @@ func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller
 func (g *Group) ProposeFor(ctx context.Context, tenant string, cmd controller.Command) (controller.Result, error) {
 	if tenant != "" && !g.tenantRates.Take(tenant).Allowed {
 		return controller.Result{}, admission.Reject(
-			"the organizer to whom this access belongs has too many sign-ins and changes at the moment; try again")
+			"the organizer to whom this access belongs has too many sign-ins and changes at the moment; try again",
+		)
 	}
 	defer admission.Pause(ctx).Resume()
 	return g.Propose(admission.WithAccount(ctx, nil), cmd)

@@ -68,7 +68,8 @@ var sourceFiles = []string{
 // skippedFile matches the files among them that are tests, lists of words or of number formats, or whose texts are
 // for the documents.
 var skippedFile = regexp.MustCompile(
-	`(_test|/vocabulary|/answer/units|/answer/values|/workbook/builtin|/document/defaults|/document/fill)\.go$`)
+	`(_test|/vocabulary|/answer/units|/answer/values|/workbook/builtin|/document/defaults|/document/fill)\.go$`,
+)
 
 // englishOnly lists the texts of sourceFiles that need no translation.
 const englishOnly = "testdata/english.txt"
@@ -81,7 +82,8 @@ var (
 		`c\.Require|g\.derive|g\.newCode|strings\.(Contains|HasPrefix|TrimPrefix))$|\blog\.\w+$`)
 	// codedError matches the kinds of errors for which the console has a sentence of its own.
 	codedError = regexp.MustCompile(
-		`^fsm\.(Internal|OutcomeUnknown|Overloaded|PreconditionFailed|RateLimited|Stale|Unauthenticated|Unavailable)$`)
+		`^fsm\.(Internal|OutcomeUnknown|Overloaded|PreconditionFailed|RateLimited|Stale|Unauthenticated|Unavailable)$`,
+	)
 	// internalField matches the fields whose values are documentation.
 	internalField = regexp.MustCompile(`^(schema|Help|Title)$`)
 )

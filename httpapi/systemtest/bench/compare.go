@@ -77,7 +77,8 @@ play, or %g for latencies.
 What is worse is measured again, and gets a second row. The command fails if a figure is worse again, or if this
 build lacks a figure in any round.`,
 		minRounds, speedTolerance.median, sizeTolerance.eachRound, trafficTolerance.eachRound,
-		latencyTolerance.eachRound), p.run)
+		latencyTolerance.eachRound,
+	), p.run)
 
 	f := cmd.Flags()
 	f.StringVar(&p.baseline, "baseline", clustertest.BaselineCommit, "compare with this `COMMIT`, or with this binary")

@@ -38,7 +38,8 @@ http {
 // proxyDirective matches the line that names the upstream in the configuration of nginx, Caddy, Apache, HAProxy,
 // lighttpd or Traefik.
 var proxyDirective = regexp.MustCompile(
-	`(?m)^\s*(proxy_pass|reverse_proxy|ProxyPass|default_backend|proxy\.server|loadBalancer)\b`)
+	`(?m)^\s*(proxy_pass|reverse_proxy|ProxyPass|default_backend|proxy\.server|loadBalancer)\b`,
+)
 
 // documentedLocation returns the configuration in docs/deploy/README.md, which like nginx by default replaces the
 // Host header. It fails if a Markdown file has any other, because no test would run that.

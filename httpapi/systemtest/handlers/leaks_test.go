@@ -229,7 +229,8 @@ func TestOnlyATestTeamPlaysADraft(t *testing.T) {
 				`{"kind":"fast_forward","value":"1h","reason":"trying"}`).status < 300,
 			"timed clue": strings.Contains(s.do(t, "GET", path+"/clues", token, "").body, "later"),
 			"no card": !strings.Contains(
-				s.must(t, nil, "GET", "/v1/hunts/h/sheets/cards", apitest.Organizer, "").body, "Team "+team),
+				s.must(t, nil, "GET", "/v1/hunts/h/sheets/cards", apitest.Organizer, "").body, "Team "+team,
+			),
 		} {
 			if worked != isTest {
 				t.Errorf("team %s, %s: %v", team, what, worked)

@@ -119,7 +119,8 @@ func (t *trial) try(r row, column string, via carrier) response {
 
 // auditedPath matches the downloads of players' data.
 var auditedPath = regexp.MustCompile(
-	`/(export\?results=true|photos\.zip|album\.zip|results(\?format=\w+)?|ctftime|sheets/cards)$`)
+	`/(export\?results=true|photos\.zip|album\.zip|results(\?format=\w+)?|ctftime|sheets/cards)$`,
+)
 
 // The columns that organize the maze, and those that belong to it.
 var (

@@ -32,7 +32,8 @@ const plantedHunt = `"public":false,"registration":"open","registration_code":"p
 
 // secretFields matches the fields that a reader must never get, whatever their values.
 var secretFields = regexp.MustCompile(
-	`"(answer|answer_text|player|media|position|key|join_code|ticket|receipt|token|secret|document|text|reason)":`)
+	`"(answer|answer_text|player|media|position|key|join_code|ticket|receipt|token|secret|document|text|reason)":`,
+)
 
 // TestReaderGetsNoSecret sends a reader to every operation, with every value of its enumerations.
 func TestReaderGetsNoSecret(t *testing.T) {

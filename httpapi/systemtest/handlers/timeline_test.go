@@ -329,7 +329,8 @@ func playedHunt(b *testing.B, teams, guesses int) *server {
 		clues = append(clues, fmt.Sprintf(`{"id":"c%d","points":10,"answers":["x"]}`, i))
 	}
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Admin, fmt.Sprintf(
-		`{"id":"h","max_teams":%d,"attempts":{"cooldown":"none"},"clues":[%s]}`, teams, strings.Join(clues, ",")))
+		`{"id":"h","max_teams":%d,"attempts":{"cooldown":"none"},"clues":[%s]}`, teams, strings.Join(clues, ","),
+	))
 
 	batch := func(path string, line func(team int) string) {
 		var lines strings.Builder

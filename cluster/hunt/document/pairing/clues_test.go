@@ -26,7 +26,8 @@ func TestKeepClueIDs(t *testing.T) {
 	} {
 		d := mustParse(t, fmt.Sprintf(
 			`{id: h, finish_clue: %s, clues: [{id: %s, prompt: "What is the capital of %s?", answers: [%s]}]}`,
-			tt.id, tt.id, tt.country, tt.answer))
+			tt.id, tt.id, tt.country, tt.answer,
+		))
 
 		KeepClueIDs(d, before)
 

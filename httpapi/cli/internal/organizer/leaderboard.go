@@ -141,7 +141,8 @@ func BoardTable(rows []rest.Row) *term.Table {
 			term.Stopwatch(r.Penalty), r.LastSolve, r.FinishedAt)
 	}
 	return t.WithoutEmpty(
-		"DIVISION", "STATUS", "ELAPSED", "SOLVE TIME", "RELEASE TIME", "SCORED IN", "SOLVED IN", "PENALTY")
+		"DIVISION", "STATUS", "ELAPSED", "SOLVE TIME", "RELEASE TIME", "SCORED IN", "SOLVED IN", "PENALTY",
+	)
 }
 
 // maxHistory is the largest number of teams in a score history.

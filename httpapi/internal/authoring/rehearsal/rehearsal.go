@@ -70,7 +70,8 @@ func newFinding(code string, clue fsm.ClueID, path string, text message.Message)
 // IgnoredFieldFinding returns the finding for an unknown field of a team, which only the caller can see in its request.
 func IgnoredFieldFinding(field string) rest.Finding {
 	return newFinding(NoEffect, "", "", message.New(
-		"The rehearsal has ignored %s. It reads only a team's start, division and time limit.", field))
+		"The rehearsal has ignored %s. It reads only a team's start, division and time limit.", field,
+	))
 }
 
 // rehearsal is the state of one Run.

@@ -128,7 +128,8 @@ func playRound(ctx context.Context, c *simulation.Cluster, l *lessons, round int
 	}}
 	faults := simulation.Schedule{
 		Nemeses: slices.Concat(
-			simulation.Nemeses["partition"], simulation.Nemeses["leaders"], []simulation.Nemesis{restartLast}),
+			simulation.Nemeses["partition"], simulation.Nemeses["leaders"], []simulation.Nemesis{restartLast},
+		),
 		MaxPause: 2 * time.Minute,
 	}
 

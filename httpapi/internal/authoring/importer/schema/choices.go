@@ -97,7 +97,8 @@ func parseColumns(list string, meanings []Meaning) (map[string]Meaning, error) {
 		if i := ColumnIndex(letter); i < 0 || i >= MaxColumns || !slices.Contains(meanings, meaning) {
 			return nil, decode.Invalid(
 				"%s is not a column's letter with a meaning, as in C=ignore; the meanings are %s",
-				decode.Quote(entry), strings.Join(meanings, ", "))
+				decode.Quote(entry), strings.Join(meanings, ", "),
+			)
 		}
 		columns[letter] = meaning
 	}
