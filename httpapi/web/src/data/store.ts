@@ -240,6 +240,7 @@ export class GameStore {
     if (error.code === 'hunt_paused') this.showTrashed();
     this.notify();
     if (SESSION_ERRORS.includes(error.code)) void this.sessionReader.run();
+    else this.unconfirmed = false; // after an outage, a missing session says nothing about cookies
   }
 
   /** Returns the milliseconds until the next attempt, if one is needed. */

@@ -296,7 +296,9 @@ export class Game {
         if (this.store.error) throw this.store.error;
       });
     }
-    if (this.state.get().session !== 'joined') {
+    // The screens' state may still be loading, while the stored actions of offline play are evaluated.
+    const { session, hunt } = this.store.state.get();
+    if (session !== 'joined') {
       throw new ApiError({ type: 'about:blank', title: 'The browser blocks cookies', status: 0, code: 'no_cookie' });
     }
 
@@ -310,8 +312,8 @@ export class Game {
       await this.current?.outbox.keep(start, team.receipt, sent);
     }
 
-    rememberRun(this.state.get().hunt!);
-    void leaveEarlierRuns(this.state.get().hunt!);
+    rememberRun(hunt!);
+    void leaveEarlierRuns(hunt!);
     void this.current?.outbox.flush();
   }
 
