@@ -229,7 +229,7 @@ func (d *demo) run(ctx context.Context) error {
 
 	result := result{Steps: []stepResult{}}
 	if d.calm {
-		d.sample.showProgress(playing, d.StatusLine(), d.admin, d.ledger)
+		d.sample.showProgress(playing, d.App, d.admin, d.ledger)
 	} else {
 		result.Steps = newStory(d).tell(playing)
 	}

@@ -140,10 +140,17 @@ func (s *sample) play(ctx context.Context, admin *client.Client, l *load.Ledger)
 	}
 }
 
-// showProgress shows the number of guesses and the leading teams until ctx is done.
-func (s *sample) showProgress(ctx context.Context, status *term.StatusLine, c *client.Client, l *load.Ledger) {
+// showProgress shows the number of guesses and the leading teams until ctx is done. A log has no status line, so it
+// gets regular lines, and fewer.
+func (s *sample) showProgress(ctx context.Context, a *command.App, c *client.Client, l *load.Ledger) {
+	status, toLog := a.StatusLine(), !term.IsTerminal(a.Stderr)
 	defer status.Clear()
-	for delay.Sleep(ctx, progressEvery) {
+
+	every := progressEvery
+	if toLog {
+		every *= 5
+	}
+	for delay.Sleep(ctx, every) {
 		board, err := client.Call(ctx, c, rest.GetLeaderboard, rest.LeaderboardParams{Hunt: s.doc.ID, PageSize: 3}, nil)
 		if err != nil {
 			continue // the line keeps its figures
@@ -154,6 +161,9 @@ func (s *sample) showProgress(ctx context.Context, status *term.StatusLine, c *c
 			top = append(top, term.Printable(row.Name)+" "+term.Thousands(row.Score))
 		}
 		line := fmt.Sprintf("%s guesses so far; at the top are %s", term.Thousands(l.Count()), strings.Join(top, ", "))
+		if toLog {
+			status.Printf("%s", line)
+		}
 		status.Update(func(int) string { return line })
 	}
 }
