@@ -14,7 +14,8 @@ func TestRetry(t *testing.T) {
 	isBusy := func(err error) bool { return errors.Is(err, busy) }
 	growing := func(attempt int, _ error) time.Duration { return time.Duration(attempt+1) * time.Second }
 
-	// The first attempt takes a minute, and the context ends 20 s later. The others begin 1, 3, 6, 10 and 15 s after it.
+	// The first attempt takes a minute, and the context ends 20 s later.
+	// The others begin 1, 3, 6, 10 and 15 s after it.
 	for _, tt := range []struct {
 		name      string
 		policy    Policy

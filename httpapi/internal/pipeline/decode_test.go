@@ -262,7 +262,8 @@ func FuzzDecodeStrict(f *testing.F) {
 			}
 
 			want := reflect.New(op.In).Interface()
-			if err := jsonv2.Unmarshal(b, want, jsontext.AllowInvalidUTF8(true)); err != nil || !reflect.DeepEqual(got, want) {
+			err := jsonv2.Unmarshal(b, want, jsontext.AllowInvalidUTF8(true))
+			if err != nil || !reflect.DeepEqual(got, want) {
 				t.Fatalf("%q: got %+v; want %+v, %v", b, got, want, err)
 			}
 		}
