@@ -59,7 +59,7 @@ type Site struct {
 // New returns a Site.
 func New(conf Config) *Site { return &Site{conf: conf, contents: map[string][]byte{}} }
 
-// Serve responds with a file such as "organize/results.md#giveaways". It returns false, and writes nothing, if there is none.
+// Serve responds with a file such as "organize/results.md". It returns false, and writes nothing, if there is none.
 func (s *Site) Serve(w http.ResponseWriter, r *http.Request, name string) (found bool, err error) {
 	if !s.has(name) {
 		return false, nil
