@@ -155,8 +155,12 @@ func (r *run) measureStreams(hunts, kind string, phones crowd, open func(*stream
 		p.boards.Store(0)
 	}
 	all := r.newStreams()
-	r.add(hunts, kind+", opening", open(all, phones))
-	time.Sleep(window)
+	opening := open(all, phones)
+
+	// A new stream's leaderboard is read again until it has stopped changing, and a large cluster reads less often.
+	const settling = 6
+	tail := r.wait(settling)
+	r.add(hunts, kind+", opening", cost{opening.messages + settling*tail.messages, opening.bytes + settling*tail.bytes})
 	r.add(hunts, kind+", idle", r.wait(2))
 	r.add(hunts, kind+", wrong guesses", r.send(phones, wrongGuess))
 
