@@ -1,0 +1,3 @@
+package main
+
+import _ "cairn/cluster/admission/admissiontest" // checks what work holds
