@@ -12,19 +12,28 @@ import (
 // ignore: case, width, accents, invisible characters, the script of digits, and
 // variant spellings of one character. Spaces and punctuation remain.
 func appendFolded(dst []rune, s string) []rune {
-	if !isASCII(s) {
-		s = variants.Replace(foldCase(foldMarksAndDigits(norm.NFKD.String(beforeDecomposition(s)))))
-	}
-
+	folded := dst
 	for _, c := range s {
+		if c < utf8.RuneSelf {
+			folded = appendFoldedASCII(folded, c)
+			continue
+		}
+
+		var cached bool
+		if folded, cached = appendCachedFold(folded, c); !cached {
+			return appendFoldedInContext(dst, s)
+		}
+	}
+	return folded
+}
+
+// appendFoldedInContext defines the result of appendFolded. It is slow, and takes any text.
+func appendFoldedInContext(dst []rune, s string) []rune {
+	for _, c := range variants.Replace(foldCase(foldMarksAndDigits(norm.NFKD.String(beforeDecomposition(s))))) {
 		switch {
-		case 'A' <= c && c <= 'Z':
-			dst = append(dst, c+'a'-'A')
-		case c == '`':
-			dst = append(dst, '\'')
-		case c == '"': // NFKD turns a double prime into two primes
-			dst = append(dst, '\'', '\'')
-		case c >= utf8.RuneSelf && unicode.Is(unicode.Dash, c):
+		case c < utf8.RuneSelf:
+			dst = appendFoldedASCII(dst, c)
+		case unicode.Is(unicode.Dash, c):
 			dst = append(dst, '-')
 		default:
 			dst = append(dst, c)
@@ -33,8 +42,21 @@ func appendFolded(dst []rune, s string) []rune {
 	return dst
 }
 
+func appendFoldedASCII(dst []rune, c rune) []rune {
+	switch {
+	case 'A' <= c && c <= 'Z':
+		c += 'a' - 'A'
+	case c == '`':
+		c = '\''
+	case c == '"': // NFKD turns a double prime into two primes
+		return append(dst, '\'', '\'')
+	}
+	return append(dst, c)
+}
+
 // beforeDecomposition removes invisible characters, and rewrites the characters
-// whose compatibility decomposition would change the meaning of the text.
+// whose compatibility decomposition would change the meaning of the text. A rule
+// that depends on the preceding character must be known to foldsAlone.
 func beforeDecomposition(s string) string {
 	out := make([]rune, 0, len(s))
 	afterLetter := false
@@ -146,11 +168,6 @@ var variants = newReplacer(
 	// Separators and symbols. The Arabic tatweel only stretches a word.
 	"\u066B .  \u066C ,  \u060C ,  \u061B ;  \u066A %  \u0640 _  。 .  、 ,  ∶ :  ⁄ /  ∕ /  ∗ *  〜 ~  ♯ #",
 )
-
-// newReplacer builds a replacer from lists of old and new strings separated by spaces.
-func newReplacer(lists ...string) *strings.Replacer {
-	return strings.NewReplacer(strings.Fields(strings.Join(lists, " "))...)
-}
 
 // first and last return an end of text, or 0 if it is empty.
 func first(text []rune) rune {

@@ -29,14 +29,17 @@ func appendLoose(dst []byte, text []rune, list bool) []byte {
 // textGaps is a folded text, with the facts about all of it that decide what is kept of each gap.
 type textGaps struct {
 	text        []rune
-	significant int // the number of characters outside gaps
+	significant int // the number of characters outside gaps, counted up to maxSignificant
 	formula     bool
 }
 
+// maxSignificant stands for any larger count too, because only texts as short as "AB-" have rules of their own.
+const maxSignificant = 3
+
 func gapsOf(text []rune) textGaps {
 	g := textGaps{text: text, formula: isFormula(text)}
-	for _, c := range text {
-		if !isGap(c) {
+	for i := 0; i < len(text) && g.significant < maxSignificant; i++ {
+		if !isGap(text[i]) {
 			g.significant++
 		}
 	}
@@ -75,6 +78,10 @@ func (g *textGaps) appendKept(dst []byte, start, end int, list bool) []byte {
 // isFormula reports whether text has an operator between two operands: 2*(x-1) and
 // y = -x do, C++ and +1 555 do not.
 func isFormula(text []rune) bool {
+	if !slices.ContainsFunc(text, isOperator) {
+		return false
+	}
+
 	operand := func(c rune) bool { return unicode.IsLetter(c) || unicode.IsNumber(c) }
 	start := slices.IndexFunc(text, operand)
 	if start < 0 {
@@ -115,12 +122,22 @@ func appendFormulaGap(dst []byte, gap []rune, next rune) []byte {
 // symbols are classified as punctuation by Unicode, but stand for a word or an operator.
 const symbols = `#%&*/@\§¶†‡‰‱※〽`
 
-func isGap(c rune) bool {
-	isLower := 'a' <= c && c <= 'z'
-	isDigit := '0' <= c && c <= '9'
-	if isLower || isDigit { // most of every guess
-		return false
+// asciiGaps caches isSpaceOrPunctuation for the characters that make up most guesses.
+var asciiGaps = func() (table [utf8.RuneSelf]bool) {
+	for c := range table {
+		table[c] = isSpaceOrPunctuation(rune(c))
 	}
+	return table
+}()
+
+func isGap(c rune) bool {
+	if c < utf8.RuneSelf {
+		return asciiGaps[c]
+	}
+	return isSpaceOrPunctuation(c)
+}
+
+func isSpaceOrPunctuation(c rune) bool {
 	if isSpace(c) {
 		return true
 	}

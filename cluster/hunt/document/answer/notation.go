@@ -97,14 +97,15 @@ func (n Notation) plainNumbers(text string, groupMark byte) string {
 	var out []byte
 	copied := 0
 	for start, end := 0, 0; start < len(text); start = end + 1 {
-		for end = start; isDigit(end) || (end > start && isMark(end)); {
-			end++
+		hasMark := false
+		for end = start; isDigit(end) || (end > start && isMark(end)); end++ {
+			hasMark = hasMark || !isDigit(end)
+		}
+		if !hasMark {
+			continue
 		}
 
 		number := text[start:end]
-		if onlyDigits(number) {
-			continue
-		}
 		plain := plainDigits(withoutLakhs(number), groupMark)
 		if isUnsignedDecimal(plain) && n.Format(plain) != number {
 			out = append(append(out, text[copied:start]...), n.Format(plain)...)

@@ -174,6 +174,9 @@ func (r *textReader) groupMarks(text string) string {
 func (v vocabulary) readSpelled(tokens []token) (t token, used int) {
 	t = tokens[0]
 	for _, l := range v {
+		if !l.lexicon.mayBeginNumber(tokens[0].text) {
+			continue
+		}
 		if value, kind, n := l.readSpelled(tokens); n > used {
 			t.meaning = value
 			t.kind = kind

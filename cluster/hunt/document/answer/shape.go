@@ -3,6 +3,7 @@ package answer
 import (
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 )
 
@@ -71,6 +72,8 @@ type textReader struct {
 	respell func(string) string
 	// refusesNouns means that no entry has a reading with anyNoun, which saves the slow test for a noun.
 	refusesNouns bool
+	// buffers is nil unless the reader belongs to one guess.
+	buffers *guessBuffers
 
 	// These depend on the entry.
 	normalize     Normalization
@@ -113,9 +116,17 @@ type variant struct {
 	canonical bool // see values.go
 }
 
-// appendVariants appends a text as it was written, and as the hunt's languages write it too. Each is read with each of
-// some thousands separators, and in the canonical notation.
-func (r *textReader) appendVariants(variants []variant, text, groupMarks string) []variant {
+// spellings has a text as it was written, and as the hunt's languages write it too. The second is empty if they agree.
+type spellings [2]string
+
+func (s *spellings) list() []string {
+	if s[1] == "" {
+		return s[:1]
+	}
+	return s[:]
+}
+
+func (r *textReader) spellingsOf(text string) spellings {
 	other := text
 	for _, l := range r.vocabulary {
 		if l.respell != nil {
@@ -125,12 +136,17 @@ func (r *textReader) appendVariants(variants []variant, text, groupMarks string)
 	if r.respell != nil {
 		other = r.respell(other)
 	}
-	spellings := []string{text, other}
 	if other == text || Blank(other) {
-		spellings = spellings[:1]
+		return spellings{text}
 	}
+	return spellings{text, other}
+}
 
-	for _, spelling := range spellings {
+// variantsOf reads each spelling of a text with each of some thousands separators, and in the canonical notation.
+func (r *textReader) variantsOf(text spellings, groupMarks string) []variant {
+	const usualVariants = 2
+	variants := r.buffers.newVariants(usualVariants)
+	for _, spelling := range text.list() {
 		for _, mark := range []byte(groupMarks) {
 			tokens := r.tokens(spelling, mark)
 			written := variant{spelling: spelling, tokens: tokens}
@@ -183,15 +199,12 @@ func (r *textReader) readGuess(s shape, text string) []reading {
 	if s == symbolsShape {
 		return symbolsOfGuess(text)
 	}
-	return r.readVariants(s, r.variantsOfGuess(text))
-}
-
-func (r *textReader) variantsOfGuess(text string) []variant {
-	return r.appendVariants(nil, text, r.groupMarks(text))
+	return r.readVariants(s, r.variantsOf(r.spellingsOf(text), r.groupMarks(text)))
 }
 
 func (r *textReader) readVariants(s shape, variants []variant) []reading {
-	readings := make([]reading, 0, len(variants))
+	const usualReadings = 4 // of a variant: with and without a filler, each with and without articles
+	readings := r.buffers.newReadings(usualReadings * len(variants))
 	for _, v := range variants {
 		first := len(readings)
 		switch s {
@@ -225,6 +238,8 @@ type shapedText struct {
 	shape shape
 	typos bool
 
+	keyword keyword // of the reading's words
+
 	asWritten bool // canonical readings do not count
 }
 
@@ -255,17 +270,19 @@ func (m *shapeMatcher) add(index int, a *Answer, hasNearMisses bool) {
 		entry.ignored = append(entry.ignored, Loose.Apply(word))
 	}
 
-	reader, text := m.prepare(entry, a.Value)
+	reader := m.reader
+	text := reader.prepare(entry, a.Value)
 	shaped := shapedText{entry: entry, typos: hasNearMisses && !a.NoTypos, asWritten: a.NoTypos}
 
 	// An organizer who writes "1.250" means what the hunt's first language does.
-	for _, v := range reader.appendVariants(nil, text, reader.groupMarks(text)[:1]) {
+	for _, v := range reader.variantsOf(reader.spellingsOf(text), reader.groupMarks(text)[:1]) {
 		if v.canonical && shaped.asWritten {
 			continue
 		}
 		reader.readAnswer(text, v, func(s shape, readings ...reading) {
 			for _, r := range readings {
 				shaped.shape, shaped.reading = s, r
+				shaped.keyword = reader.keywordOf(r.words, m.tolerance)
 				m.texts = append(m.texts, shaped)
 			}
 		})
@@ -274,20 +291,21 @@ func (m *shapeMatcher) add(index int, a *Answer, hasNearMisses bool) {
 			if !isSequence(v.spelling, v.tokens) { // "A C B" has no article
 				shaped.words = reader.withoutArticles(v.tokens)
 			}
+			shaped.keyword = reader.keywordOf(shaped.words, tolerance{}) // extra words and typos do not combine
 			m.phrases = append(m.phrases, shaped)
 		}
 	}
 }
 
-// prepare applies the settings of an entry to its own text or to a guess.
-func (m *shapeMatcher) prepare(entry *lenientText, text string) (textReader, string) {
-	reader := m.reader
-	reader.normalize = entry.normalize
-	if entry.ignored != nil {
-		reader.keepsArticles = true
-		text = entry.strip(splitWords(text))
+// prepare applies the settings of an entry to a copy of the matcher's reader. It returns the entry's own text, or a
+// guess, without the ignored words.
+func (r *textReader) prepare(entry *lenientText, text string) string {
+	r.normalize = entry.normalize
+	if entry.ignored == nil {
+		return text
 	}
-	return reader, text
+	r.keepsArticles = true
+	return entry.strip(splitWords(text))
 }
 
 // match returns the first of the entries that a guess resembles most, or noMatch, and how closely. For a typo, it also
@@ -299,7 +317,9 @@ func (m *shapeMatcher) match(guess string) (index int, best likeness, mistyped s
 
 	index = noMatch
 	var closest []token
-	cache := guessReadings{matcher: m, text: guess}
+	cache := newGuessReadings(m, guess)
+	defer cache.release()
+
 	for i := 0; i < len(m.texts) && best != same; i++ {
 		t := &m.texts[i]
 		for _, r := range cache.of(t) {
@@ -315,7 +335,11 @@ func (m *shapeMatcher) match(guess string) (index int, best likeness, mistyped s
 
 	for i := 0; i < len(m.phrases) && best == unlike; i++ {
 		t := &m.phrases[i]
-		for _, v := range cache.under(t.entry).variants() {
+		p := cache.under(t.entry)
+		if p.lacks(&t.keyword) {
+			continue
+		}
+		for _, v := range p.variants() {
 			if counts := !v.canonical || !t.asWritten; counts && m.reader.hasExtraWords(t.words, v.tokens) {
 				best, index = contained, t.entry.index
 			}
@@ -343,17 +367,45 @@ func (m *shapeMatcher) compare(t *shapedText, guess reading) likeness {
 type guessReadings struct {
 	matcher *shapeMatcher
 	text    string
+	buffers guessBuffers
 
 	shared [Alnum + 1]preparedGuess
 	own    preparedGuess
 	owner  *lenientText
 }
 
+// guessReadingsPool saves allocating and clearing some kilobytes for each guess. They cannot be on the stack, because
+// the slices in the buffers refer to each other.
+var guessReadingsPool = sync.Pool{New: func() any { return new(guessReadings) }}
+
+func newGuessReadings(m *shapeMatcher, text string) *guessReadings {
+	g := guessReadingsPool.Get().(*guessReadings)
+	g.matcher, g.text = m, text
+	return g
+}
+
+// release returns g to the pool. Its readings and tokens must not be used afterward.
+func (g *guessReadings) release() {
+	g.matcher, g.text, g.owner = nil, "", nil // without an owner, own is cleared before its next use
+	for i := range g.shared {
+		if g.shared[i].ready {
+			g.shared[i] = preparedGuess{}
+		}
+	}
+	g.buffers.reset()
+	guessReadingsPool.Put(g)
+}
+
 // preparedGuess is a guess under the settings of an entry.
 type preparedGuess struct {
-	reader  textReader
-	text    string
-	ready   bool      // reader and text are set
+	reader    textReader
+	text      string
+	spellings spellings
+	ready     bool // the fields above are set
+
+	folded     [len(spellings{})][]rune // see lacks
+	screenings int                      // how often lacks has searched folded
+
 	split   []variant // see variants
 	byShape [shapeEnd]struct {
 		done bool
@@ -364,7 +416,7 @@ type preparedGuess struct {
 // variants splits the guess once for all shapes.
 func (p *preparedGuess) variants() []variant {
 	if p.split == nil {
-		p.split = p.reader.variantsOfGuess(p.text)
+		p.split = p.reader.variantsOf(p.spellings, p.reader.groupMarks(p.text))
 	}
 	return p.split
 }
@@ -403,7 +455,10 @@ func (g *guessReadings) under(entry *lenientText) *preparedGuess {
 	}
 
 	if !p.ready {
-		p.reader, p.text = g.matcher.prepare(entry, g.text)
+		p.reader = g.matcher.reader
+		p.reader.buffers = &g.buffers
+		p.text = p.reader.prepare(entry, g.text)
+		p.spellings = p.reader.spellingsOf(p.text)
 		p.ready = true
 	}
 	return p
@@ -411,7 +466,7 @@ func (g *guessReadings) under(entry *lenientText) *preparedGuess {
 
 func (g *guessReadings) of(t *shapedText) []reading {
 	p := g.under(t.entry)
-	if p.lacksNumberOf(t.words) || (t.shape == sequenceShape && p.hasMoreLetters(len(t.key))) {
+	if p.lacks(&t.keyword) || p.lacksNumberOf(t.words) || (t.shape == sequenceShape && p.hasMoreLetters(len(t.key))) {
 		return nil
 	}
 

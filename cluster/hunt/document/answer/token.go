@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // token is a word, a number or a symbol of a text.
@@ -13,7 +14,8 @@ type token struct {
 	// if the token has no other spelling.
 	meaning string
 	kind    tokenKind
-	gap     gapKind // what precedes it
+	gap     gapKind   // what precedes it
+	roles   wordRoles // in any language of the hunt
 
 	// letters is the length of a word of an answer in which a typo can be forgiven, and otherwise 0.
 	letters uint8
@@ -44,6 +46,8 @@ const (
 func gapKindOf(gap []rune) gapKind {
 	isPunctuation := func(c rune) bool { return !isSpace(c) && !strings.ContainsRune(`'"„«»`, c) }
 	switch {
+	case len(gap) == 1 && gap[0] == ' ':
+		return spaceGap
 	case len(gap) == 1 && gap[0] == '-':
 		return hyphenGap
 	case slices.ContainsFunc(gap, isPunctuation):
@@ -55,8 +59,9 @@ func gapKindOf(gap []rune) gapKind {
 // tokens splits a text, and finds the meanings of its numbers and words. groupMark is the one that separates thousands
 // in an ambiguous number such as "1.250", or 0.
 func (r *textReader) tokens(text string, groupMark byte) []token {
+	const usualTokens = 8
 	var buf [128]rune
-	tokens := splitTokens(appendFolded(buf[:0], text))
+	tokens := appendTokens(r.buffers.newTokens(min(len(text), usualTokens)), appendFolded(buf[:0], text), text)
 
 	if r.normalize != Loose {
 		for i := range tokens {
@@ -69,34 +74,40 @@ func (r *textReader) tokens(text string, groupMark byte) []token {
 	}
 
 	for i := range tokens {
+		t := &tokens[i]
 		for _, l := range r.vocabulary {
-			if t := &tokens[i]; t.meaning == "" {
-				t.meaning = l.equivalents[t.text]
+			meaning, roles := l.lexicon.lookUp(t.text)
+			t.roles |= roles
+			if t.meaning == "" {
+				t.meaning = meaning
 			}
 		}
 	}
 	return tokens
 }
 
-// splitTokens splits a folded text. The tokens have everything that its Loose form has, so "AB-" is not "AB".
-func splitTokens(text []rune) []token {
-	tokens := make([]token, 0, 4)
+// appendTokens splits a folded text. The tokens have everything that its Loose form has, so "AB-" is not "AB". They
+// share the bytes of written, the text before folding, if folding has not changed it.
+func appendTokens(tokens []token, text []rune, written string) []token {
 	gaps := gapsOf(text)
 	gap := noGap
 	prefix := "" // the sign or the decimal point of the number that follows
 
-	// The tokens of an ASCII text share its bytes.
-	whole := string(text)
-	part := func(start, end int) string {
-		if len(whole) == len(text) {
-			return whole[start:end]
+	// rest is text[i:] as a string, from which each gap and token is cut in turn.
+	rest := encode(text, written)
+	cut := func(part []rune) (head string) {
+		size := 0
+		for _, c := range part {
+			size += utf8.RuneLen(c)
 		}
-		return string(text[start:end])
+		head, rest = rest[:size], rest[size:]
+		return head
 	}
 
 	for i, end := 0, 0; i < len(text); i = end {
 		if isGap(text[i]) {
 			end = gaps.end(i)
+			cut(text[i:end])
 			gap = gapKindOf(text[i:end])
 			if kept := keptOfGap(&gaps, i, end); unicode.IsDigit(first(text[end:])) {
 				prefix = kept
@@ -108,11 +119,28 @@ func splitTokens(text []rune) []token {
 
 		var kind tokenKind
 		kind, end = scanToken(text, i)
-		tokens = append(tokens, token{text: prefix + part(i, end), kind: kind, gap: gap})
+		part := cut(text[i:end])
+		if prefix != "" {
+			part = prefix + part
+		}
+		tokens = append(tokens, token{text: part, kind: kind, gap: gap})
 		gap = noGap
 		prefix = ""
 	}
 	return tokens
+}
+
+// encode returns string(text). It does not allocate if that equals likely.
+func encode(text []rune, likely string) string {
+	var buf [128]byte
+	encoded := buf[:0]
+	for _, c := range text {
+		encoded = utf8.AppendRune(encoded, c)
+	}
+	if string(encoded) == likely {
+		return likely
+	}
+	return string(encoded)
 }
 
 // keptOfGap is like textGaps.appendKept, but drops the separators of a list: in "48.5, -2.25" only the sign remains.
@@ -136,25 +164,30 @@ func isKanjiNumeral(c rune) bool { return c >= '〇' && strings.ContainsRune(kan
 
 // scanToken returns the kind and the end of the token that begins at start, which is no gap.
 func scanToken(text []rune, start int) (kind tokenKind, end int) {
-	kind = symbolToken
-	continues := func(int) bool { return false }
+	end = start + 1
 	switch c := text[start]; {
 	case unicode.IsDigit(c):
-		kind = digitsToken
-		continues = func(i int) bool {
-			joinsDigits := strings.ContainsRune(".,'/:-", text[i]) && unicode.IsDigit(first(text[i+1:]))
-			return unicode.IsDigit(text[i]) || joinsDigits
+		joinsDigits := func(i int) bool {
+			return strings.ContainsRune(".,'/:-", text[i]) && unicode.IsDigit(first(text[i+1:]))
 		}
-	case isKanjiNumeral(c):
-		kind = wordToken
-		continues = func(i int) bool { return isKanjiNumeral(text[i]) }
-	case isLetter(c):
-		kind = wordToken
-		continues = func(i int) bool { return isLetter(text[i]) && !isKanjiNumeral(text[i]) }
-	}
+		for end < len(text) && (unicode.IsDigit(text[end]) || joinsDigits(end)) {
+			end++
+		}
+		return digitsToken, end
 
-	for end = start + 1; end < len(text) && continues(end); {
-		end++
+	case isKanjiNumeral(c):
+		for end < len(text) && isKanjiNumeral(text[end]) {
+			end++
+		}
+		return wordToken, end
+
+	case isLetter(c):
+		for end < len(text) && (isLowerASCII(text[end]) || (isLetter(text[end]) && !isKanjiNumeral(text[end]))) {
+			end++
+		}
+		return wordToken, end
 	}
-	return kind, end
+	return symbolToken, end
 }
+
+func isLowerASCII(c rune) bool { return 'a' <= c && c <= 'z' }

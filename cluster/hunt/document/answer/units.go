@@ -233,7 +233,7 @@ func (c *Guessable) NamedUnits(tasks []string) (named []string) {
 func unitsOfTask(folded []rune) (named []string) {
 	var asked, given []string
 	previous := &token{}
-	tokens := splitTokens(folded)
+	tokens := appendTokens(nil, folded, "")
 	for len(tokens) > 0 {
 		unit, rest := cutUnit(tokens)
 		if unit == nil {

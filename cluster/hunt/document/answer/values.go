@@ -30,7 +30,7 @@ func (r *textReader) canonical(tokens []token, groupMark byte) (rewritten []toke
 
 		if differs := value != t.text || used > 1; value != "" && differs {
 			if rewritten == nil {
-				rewritten = append(make([]token, 0, len(tokens)), tokens[:i]...)
+				rewritten = append(r.buffers.newTokens(len(tokens)), tokens[:i]...)
 			}
 			t = token{text: value, meaning: value, kind: digitsToken, gap: t.gap}
 		}

@@ -38,6 +38,8 @@ type language struct {
 	capitalizesNouns bool
 
 	numerals
+
+	lexicon *lexicon // the index of the words above
 }
 
 // plural is a rule for regular plurals: the ending "y" becomes "ies" after a consonant.
@@ -56,12 +58,21 @@ var pluralInS = plural{after: vowels + consonantsButS, plural: "s"}
 
 // languages has those of the player app, by their codes. Each is built when a hunt first needs it.
 var languages = map[string]func() *language{
-	"ar": sync.OnceValue(arabic),
-	"de": sync.OnceValue(german),
-	"en": sync.OnceValue(english),
-	"es": sync.OnceValue(spanish),
-	"fr": sync.OnceValue(french),
-	"ja": sync.OnceValue(japanese),
+	"ar": onFirstUse(arabic),
+	"de": onFirstUse(german),
+	"en": onFirstUse(english),
+	"es": onFirstUse(spanish),
+	"fr": onFirstUse(french),
+	"ja": onFirstUse(japanese),
+}
+
+// onFirstUse returns a function that builds and indexes a language once.
+func onFirstUse(build func() *language) func() *language {
+	return sync.OnceValue(func() *language {
+		l := build()
+		l.lexicon = newLexicon(l)
+		return l
+	})
 }
 
 // vocabulary is the languages of a hunt.
@@ -194,9 +205,14 @@ func english() *language {
 		"license/licence aluminum/aluminium sulfur/sulphur pajama/pyjama mustache/moustache jewelry/jewellery " +
 		"plow/plough donut/doughnut airplane/aeroplane tire/tyre mold/mould ax/axe")
 	l.respell = func(text string) string {
-		// The regular expression is slow, and few guesses have a word that begins with "st".
+		// The regular expression is slow, and few guesses have a word that begins with "st". Outside ASCII, it may
+		// also match another word of the text, because it takes the long ſ for an s.
 		for i := 1; i+2 <= len(text); i++ {
-			if text[i-1] <= ' ' && strings.EqualFold(text[i:i+2], "st") {
+			if text[i-1] > ' ' || !strings.EqualFold(text[i:i+2], "st") {
+				continue
+			}
+			isLongerWord := i+2 < len(text) && isLowerASCII(rune(text[i+2]))
+			if !isLongerWord || !isASCII(text) {
 				return abbreviatedStreet.ReplaceAllString(text, "${1}street")
 			}
 		}
@@ -244,6 +260,9 @@ func german() *language {
 	l.respell = func(text string) string {
 		if strings.Contains(text, ".") {
 			text = germanOrdinal.ReplaceAllString(text, "${1}te$2")
+		}
+		if isASCII(text) {
+			return text
 		}
 		return umlauts.Replace(norm.NFC.String(text))
 	}
@@ -351,7 +370,12 @@ func arabic() *language {
 	l.fillers = phrases("هو, هي, انه, انها, الجواب, الاجابه")
 	l.prepositions = strings.Fields("في داخل")
 	l.plurals = []plural{{"", "ه", "ات"}, {"", "", "ات"}, {"", "", "ون"}}
-	l.respell = func(text string) string { return arabicArticle.ReplaceAllString(text, "$1$2") }
+	l.respell = func(text string) string {
+		if !strings.Contains(text, "ال") { // the regular expression is slow
+			return text
+		}
+		return arabicArticle.ReplaceAllString(text, "$1$2")
+	}
 	return l
 }
 
@@ -380,6 +404,9 @@ func japanese() *language {
 	// Japanese has no spaces, so its fillers are cut from the text. Katakana and hiragana are the same sounds.
 	l.respell = func(text string) string {
 		text = strings.TrimSuffix(strings.TrimRight(strings.TrimPrefix(text, "答えは"), "。！ "), "です")
+		if isASCII(text) {
+			return text
+		}
 		return strings.Map(toHiragana, width.Fold.String(text))
 	}
 	return l

@@ -32,15 +32,16 @@ func wordsReading(words []token) reading {
 		return reading{key: words[0].text, words: words}
 	}
 
-	var key strings.Builder
+	var buf [128]byte
+	key := buf[:0]
 	for i := range words {
 		if w := &words[i]; w.meaning != "" {
-			key.WriteString(" " + w.meaning + " ")
+			key = append(append(append(key, ' '), w.meaning...), ' ')
 		} else {
-			key.WriteString(w.text)
+			key = append(key, w.text...)
 		}
 	}
-	return reading{key: key.String(), words: words}
+	return reading{key: string(key), words: words}
 }
 
 func joinWords(words []token) string {
@@ -54,19 +55,17 @@ func joinWords(words []token) string {
 // isArticle reports whether the first of some tokens is an article. One is followed by its noun, so the A is a letter
 // in "vitamin A", "A, B, C" and "A 1".
 func (r *textReader) isArticle(tokens []token) bool {
-	if r.keepsArticles || len(tokens) < 2 || tokens[1].gap != spaceGap || tokens[1].kind == symbolToken {
+	if r.keepsArticles || len(tokens) < 2 || tokens[0].roles&articleRole == 0 {
+		return false
+	}
+	if tokens[1].gap != spaceGap || tokens[1].kind == symbolToken {
 		return false
 	}
 
 	word, next := tokens[0].text, &tokens[1]
 	isKey := (word == "a" || word == "la") && slices.Contains(afterNoteName, next.text)
 	beforeDigits := word == "a" && next.kind == digitsToken
-	if isKey || beforeDigits {
-		return false
-	}
-	return r.vocabulary.any(func(l *language) bool {
-		return slices.Contains(l.articles, word) || slices.Contains(l.possessives, word)
-	})
+	return !isKey && !beforeDigits
 }
 
 // afterNoteName are the words before which A is a key in music. French and Spanish call that note La.
@@ -78,7 +77,7 @@ func (r *textReader) withoutArticles(tokens []token) []token {
 	for i := range tokens {
 		switch isArticle := r.isArticle(tokens[i:]); {
 		case isArticle && kept == nil:
-			kept = append(make([]token, 0, len(tokens)), tokens[:i]...)
+			kept = append(r.buffers.newTokens(len(tokens)), tokens[:i]...)
 		case !isArticle && kept != nil:
 			kept = append(kept, tokens[i])
 		}
@@ -101,8 +100,7 @@ func (r *textReader) appendWords(readings []reading, words []token) []reading {
 }
 
 func (r *textReader) startsWithPreposition(tokens []token) bool {
-	return len(tokens) > 1 && tokens[1].gap == spaceGap &&
-		r.vocabulary.any(func(l *language) bool { return slices.Contains(l.prepositions, tokens[0].text) })
+	return len(tokens) > 1 && tokens[1].gap == spaceGap && tokens[0].roles&prepositionRole != 0
 }
 
 // wordsOfAnswer also reads "in the fridge" as "fridge". "On time" has no article, and keeps its preposition.
@@ -146,7 +144,7 @@ func (r *textReader) withoutFillers(tokens []token) iter.Seq[[]token] {
 
 // fillerLength returns the number of words of the longest filler that precedes the rest of a guess, or 0.
 func (r *textReader) fillerLength(tokens []token) (longest int) {
-	if len(tokens) < 2 || tokens[0].kind == digitsToken {
+	if len(tokens) < 2 || tokens[0].roles&fillerRole == 0 {
 		return 0
 	}
 
@@ -192,7 +190,18 @@ var (
 // minTwoTypoLetters is the length of the shortest word that may have two edits.
 const minTwoTypoLetters = 8
 
-// compareWords compares two readings whose keys differ.
+// editsIn returns the number of edits that a word of an answer may have.
+func (t tolerance) editsIn(word *token) int {
+	switch {
+	case word.letters < t.minLetters:
+		return 0
+	case word.letters < minTwoTypoLetters:
+		return min(t.edits, 1)
+	}
+	return t.edits
+}
+
+// compareWords compares two readings whose keys differ. The type keyword depends on which differences it accepts.
 func (r *textReader) compareWords(answer, guess []token, allowed tolerance) likeness {
 	for len(answer) > 0 && len(guess) > 0 && sameWord(&answer[0], &guess[0]) {
 		answer, guess = answer[1:], guess[1:]
@@ -290,15 +299,11 @@ func (r *textReader) areIrregularForms(a, b *token) bool {
 // typo and has none, so "night" is not "eight".
 func (r *textReader) typo(answer, guess *token, allowed tolerance) (edits int, isTypo bool) {
 	lengthsDiffer := max(len(answer.text)-len(guess.text), len(guess.text)-len(answer.text)) > 2*utf8.UTFMax
-	if answer.kind != wordToken || guess.kind != wordToken || answer.letters < allowed.minLetters ||
-		allowed.edits == 0 || lengthsDiffer {
+	limit := allowed.editsIn(answer)
+	if answer.kind != wordToken || guess.kind != wordToken || limit == 0 || lengthsDiffer {
 		return 0, false
 	}
 
-	limit := 1
-	if answer.letters >= minTwoTypoLetters {
-		limit = allowed.edits
-	}
 	a, g := []rune(answer.text), []rune(guess.text)
 	for edits = 1; !withinEdits(a, g, edits); edits++ {
 		if edits == limit {
@@ -329,6 +334,10 @@ func (r *textReader) negates(opposite, word string) bool {
 
 // withinEdits reports whether the Damerau-Levenshtein distance is at most limit. It takes up to 4^limit passes.
 func withinEdits(a, b []rune, limit int) bool {
+	if max(len(a)-len(b), len(b)-len(a)) > limit { // an edit changes the length by at most one
+		return false
+	}
+
 	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
 		a, b = a[1:], b[1:]
 	}
