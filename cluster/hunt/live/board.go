@@ -128,9 +128,12 @@ func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, organizers bool) (
 
 	// Ranks can become final by the passage of time, without any play. A cached board from before that moment is still
 	// served for a refresh interval, so the next read is scheduled for when that board has expired.
+	// A slow round is shared for even longer, so a board that may be from before that moment is read again too.
 	r.next = r.hunt.FreezeInterval().Next(now)
 	if final := r.hunt.RanksFinalAt(); final != fsm.Never {
-		if expired := final + fsm.Time(2*h.standings.RefreshInterval(w.ref).Microseconds()); now < expired {
+		interval := h.standings.RefreshInterval(w.ref)
+		began := h.meta.Now() - fsm.Time((interval - time.Until(r.public.Expires)).Microseconds())
+		if expired := final + fsm.Time(2*interval.Microseconds()); now < expired || began < final {
 			r.next = min(r.next, expired)
 		}
 	}

@@ -461,8 +461,8 @@ func (h *Head) Ranks(team fsm.TeamID) (ranks Ranks) {
 	return ranks
 }
 
-// Head returns a leaderboard that is at most a RefreshInterval old. Its Leaderboard is the same for as long as no row
-// changes. It authorizes nothing.
+// Head returns a leaderboard that is at most a RefreshInterval old, or that of a slower round which was in progress.
+// Its Leaderboard is the same for as long as no row changes. It authorizes nothing.
 func (s *Service) Head(ctx context.Context, h *compiled.Hunt, visible compiled.Visibility) (Head, error) {
 	interval := s.RefreshInterval(h.Ref())
 	f, _, err := s.snapshots.getWithin(ctx, h, visible.Cutoff, engine.Default, interval)

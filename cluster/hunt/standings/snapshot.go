@@ -62,6 +62,10 @@ type fetchKey struct {
 
 func (k fetchKey) maxAge() time.Duration { return cache.MaxAge + k.extraAge }
 
+// follows reports whether the standings are for the streams or the graph of a hunt in many partitions. A round waits
+// for the slowest of those, which on saturated nodes can take longer than the refresh interval.
+func (k fetchKey) follows() bool { return k.extraAge > 0 }
+
 // NewSnapshots returns the snapshots of a node. For rejected, see admission.PoolConfig.
 func NewSnapshots(
 	e engine.Engine, hunts *compiled.Cache, server *aggregate.Server, rejected func(reason string),
@@ -70,11 +74,11 @@ func NewSnapshots(
 		engine:       e,
 		huntCache:    hunts,
 		partitions:   cache.NewStates[fsm.Slot, partitionRows](hunts.Memory()),
-		rounds:       cache.NewRecentByKey[fetchKey, merged](e.Go, rejected, fetchKey.maxAge),
+		rounds:       cache.NewRecentByKey[fetchKey, merged](e.Go, rejected, fetchKey.maxAge, fetchKey.follows),
 		aggregations: cache.NewStates[bool, aggregation](hunts.Memory()),
 		watches:      newWatches(e),
 		waits:        make(chan struct{}, maxWaits),
-		fetches:      cache.NewRecentByKey[fetchKey, *fetched](e.Go, rejected, fetchKey.maxAge),
+		fetches:      cache.NewRecentByKey[fetchKey, *fetched](e.Go, rejected, fetchKey.maxAge, fetchKey.follows),
 		copies:       cache.NewStates[bool, localCopy](hunts.Memory()),
 	}
 	s.callStandings = aggregate.NewMethod(server, aggregate.IDStandings, s.server(engine.Default))

@@ -86,8 +86,8 @@ func newSharedRead(s *Server) *sharedRead {
 	return &sharedRead{
 		server:   s,
 		maxAge:   func(*compiled.Hunt) time.Duration { return cache.MaxAge },
-		computed: cache.NewRecentByKey[sharedKey, encoded](s.engine.Go, s.rejected, sharedKey.maxAge),
-		fetched:  cache.NewRecentByKey[sharedKey, any](s.engine.Go, s.rejected, sharedKey.maxAge),
+		computed: cache.NewRecentByKey[sharedKey, encoded](s.engine.Go, s.rejected, sharedKey.maxAge, nil),
+		fetched:  cache.NewRecentByKey[sharedKey, any](s.engine.Go, s.rejected, sharedKey.maxAge, nil),
 		kept: cache.NewLRU[sharedKey](
 			s.huntCache.Memory().Scale(maxKept),
 			s.huntCache.Memory().Scale(admission.AggregateBytes),

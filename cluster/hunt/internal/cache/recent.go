@@ -56,6 +56,7 @@ type Recent[K comparable, V any] interface {
 type recent[K comparable, V any] struct {
 	start            StartFunc
 	maxAge           func(K) time.Duration
+	follows          func(K) bool
 	fetches, waiters *admission.Pool
 
 	mu     sync.Mutex
@@ -75,18 +76,36 @@ type Fetched[V any] struct {
 // StartFunc runs a task that may outlive its request; see engine.Engine.Go.
 type StartFunc func(ctx context.Context, hunt fsm.HuntID, task func(context.Context))
 
+// running reports whether the fetch has no result yet.
+func (f *Fetched[V]) running() bool {
+	select {
+	case <-f.done:
+		return false
+	default:
+		return true
+	}
+}
+
 // NewRecent returns an empty cache. For rejected, see admission.PoolConfig.
 func NewRecent[K comparable, V any](start StartFunc, rejected func(reason string)) Recent[K, V] {
-	return NewRecentByKey[K, V](start, rejected, func(K) time.Duration { return MaxAge })
+	return NewRecentByKey[K, V](start, rejected, func(K) time.Duration { return MaxAge }, nil)
 }
 
 // NewRecentByKey is like NewRecent, but each key has its own maximum age, which takes the place of MaxAge.
+//
+// follows, which may be nil, selects the keys of views that follow play. For such a view a late result is better than
+// none, so its requests share the fetch in progress, however old that is. If fetches take longer than the maximum age,
+// a request would otherwise wait for one fetch and then for its own, and time out.
 func NewRecentByKey[K comparable, V any](
-	start StartFunc, rejected func(reason string), maxAge func(K) time.Duration,
+	start StartFunc, rejected func(reason string), maxAge func(K) time.Duration, follows func(K) bool,
 ) Recent[K, V] {
+	if follows == nil {
+		follows = func(K) bool { return false }
+	}
 	return &recent[K, V]{
-		start:  start,
-		maxAge: maxAge,
+		start:   start,
+		maxAge:  maxAge,
+		follows: follows,
 		fetches: admission.NewPool(admission.PoolConfig{
 			Name: "reads of leaderboards, counts or files", Size: maxFetches, Rejected: rejected,
 		}),
@@ -96,7 +115,7 @@ func NewRecentByKey[K comparable, V any](
 }
 
 // AgedFetch is a fetch that may return a value from another cache. age is how long before the call the
-// read of that value began, at most. It is less than MaxAge, and may be negative.
+// read of that value began, at most. It may be negative, and is less than MaxAge unless the key follows play.
 type AgedFetch[V any] func(context.Context) (value V, age time.Duration, err error)
 
 func (r *recent[K, V]) Get(
@@ -113,7 +132,7 @@ func (r *recent[K, V]) GetAged(
 ) (f *Fetched[V], hit bool, err error) {
 	for called := time.Now(); ; {
 		f, hit, err = r.join(ctx, holder, key, fetch)
-		if err != nil || !hit || called.Sub(f.Began) < r.maxAge(key) {
+		if err != nil || !hit || called.Sub(f.Began) < r.maxAge(key) || r.follows(key) {
 			return f, hit, err
 		}
 	}
@@ -151,7 +170,7 @@ func (r *recent[K, V]) Serve(
 		if hit && age == 0 { // a coarse clock must not make it look as if it began after the call
 			age = 1
 		}
-		if age < r.maxAge(key)-minLifetime {
+		if wasSlow := age >= r.maxAge(key) && r.follows(key); wasSlow || age < r.maxAge(key)-minLifetime {
 			return f.Value, age, nil
 		}
 
@@ -167,7 +186,7 @@ func (r *recent[K, V]) join(
 ) (f *Fetched[V], hit bool, err error) {
 	r.mu.Lock()
 	f = r.latest[key]
-	hit = f != nil && time.Since(f.Began) < r.maxAge(key)
+	hit = f != nil && (time.Since(f.Began) < r.maxAge(key) || r.follows(key) && f.running())
 	if !hit {
 		// Other requests will share the fetch, so it must outlast this one.
 		fetchCtx, release, err := r.fetches.Start(admission.Detach(ctx), holder)
@@ -228,7 +247,11 @@ func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch Aged
 		}
 		close(f.expired)
 	})
-	expiry := time.AfterFunc(r.maxAge(key)-time.Since(f.Began), expire)
+	lifetime := r.maxAge(key)
+	if r.follows(key) {
+		lifetime = FetchTimeout // until the fetch has ended
+	}
+	expiry := time.AfterFunc(lifetime-time.Since(f.Began), expire)
 
 	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
 	defer cancel()

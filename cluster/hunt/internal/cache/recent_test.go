@@ -105,3 +105,36 @@ func TestAgeCountsBothCaches(t *testing.T) {
 }
 
 func start(ctx context.Context, _ fsm.HuntID, task func(context.Context)) { go task(ctx) }
+
+// TestSlowFetchesServeFollowers has a node ask a server whose reads take twice the maximum age, one at a time.
+func TestSlowFetchesServeFollowers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const maxAge, readTime = 3 * time.Second, 6 * time.Second
+		newCache := func() Recent[int, int] {
+			return NewRecentByKey[int, int](start, nil,
+				func(int) time.Duration { return maxAge }, func(int) bool { return true })
+		}
+		server, node, busy := newCache(), newCache(), make(chan struct{}, 1)
+		fetch := func(ctx context.Context) (int, time.Duration, error) {
+			return server.Serve(ctx, admission.Holder{}, 0, func(ctx context.Context) (int, error) {
+				busy <- struct{}{}
+				defer func() { <-busy }()
+				time.Sleep(readTime)
+				return 0, ctx.Err()
+			})
+		}
+
+		var requests sync.WaitGroup
+		for range 100 {
+			requests.Go(func() {
+				began := time.Now()
+				_, _, err := node.GetAged(t.Context(), admission.Holder{}, 0, fetch)
+				if took := time.Since(began); err != nil || took > readTime {
+					t.Errorf("a request has taken %v: %v", took, err)
+				}
+			})
+			time.Sleep(430 * time.Millisecond)
+		}
+		requests.Wait()
+	})
+}
