@@ -286,8 +286,9 @@ func (s *session) printAddresses(network string) {
 
 // BeforeFatalExit implements server.Desktop. Corruption that a running node has met is found again by the next start.
 func (s *session) BeforeFatalExit(err error, code int) {
-	// A write can fail before the watcher has noticed that the data directory is gone.
-	if server.Empty(s.data()) {
+	// A write can fail before the watcher has noticed that the data directory is gone. Another write may already
+	// have created a new one.
+	if server.Empty(s.data()) || errors.Is(err, fs.ErrNotExist) {
 		fmt.Fprintln(s.out, "\n"+cannotPlay)
 	}
 	fmt.Fprintln(s.out, "\nPlease start Cairn again. If your hunts are damaged, it then offers a repair.")
