@@ -186,7 +186,7 @@ func (r *recent[K, V]) join(
 ) (f *Fetched[V], hit bool, err error) {
 	r.mu.Lock()
 	f = r.latest[key]
-	hit = f != nil && (time.Since(f.Began) < r.maxAge(key) || r.follows(key) && f.running())
+	hit = f != nil && (time.Since(f.Began) < r.maxAge(key) || (r.follows(key) && f.running()))
 	if !hit {
 		// Other requests will share the fetch, so it must outlast this one.
 		fetchCtx, release, err := r.fetches.Start(admission.Detach(ctx), holder)
