@@ -59,7 +59,7 @@ func TestBaselineBackups(t *testing.T) {
 	// After finalizing, both versions still restore the backups from before.
 	u.replace(b.newer, 2, 1, 0)
 	c.mustCLI("operator", "finalize")
-	newBackup := c.awaitBackup("token", "create", "--role", "organizer").Location
+	newBackup := c.awaitBackup("token", "create", "--role", "admin").Location
 	b.wantListed(newBackup, oldBackup)
 	b.wantRestored(b.newer, oldBackup, before)
 	b.wantRestored(b.old, oldBackup, before)
@@ -103,7 +103,7 @@ func (b *backupRun) awaitIdle(id string) { b.awaitUnloading(b.createIdleHunt(id)
 // awaitBackupsReplaced takes a backup, and waits until that backup and all earlier ones have expired.
 func (b *backupRun) awaitBackupsReplaced() {
 	b.t.Helper()
-	last := b.awaitBackup("token", "create", "--role", "organizer").Location
+	last := b.awaitBackup("token", "create", "--role", "admin").Location
 	eventually(b.t, settleWithin, "the backups are replaced", func() error {
 		paths := noError(filepath.Glob(filepath.Join(b.destination, "*.manifest")))(b.t)
 		if len(paths) == 0 || slices.Min(paths) <= last { // a name has the time

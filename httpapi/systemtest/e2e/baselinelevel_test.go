@@ -56,7 +56,7 @@ func (b *baselineRun) eraseAfterBackup() erasedHunts {
 // restore brings a hunt back through the first node, which must leave the feature level as it is.
 func (e erasedHunts) restore(id string) {
 	e.t.Helper()
-	out := e.mustCLI("backup", "restore-hunt", e.backup, id, "--addr", e.URLs()[0])
+	out := e.mustCLI("backup", "restore-hunt", e.backup, id, "--undo-deletions=false", "--addr", e.URLs()[0])
 	if !strings.Contains(out, "1 team erased, 1 team deleted") || strings.Contains(out, "MAY BE BACK") {
 		e.t.Errorf("the restore printed:\n%s", out)
 	}

@@ -223,7 +223,7 @@ func (c *cluster) awaitNewSnapshots() {
 			before = append(before, list(node, group))
 		}
 		eventually(c.t, settleWithin, "snapshots of "+group, func() error {
-			c.mustSend("POST", "/v1/tokens", `{"role": "organizer"}`) // extends the controller's log
+			c.mustSend("POST", "/v1/tokens", `{"role": "admin"}`) // extends the controller's log
 			for node := range c.Nodes() {
 				if list(node, group) == before[node] {
 					return fmt.Errorf("%s has no new one", c.Name(node))
