@@ -93,11 +93,14 @@ func (m *imageMonitor) reportLosses(ctx context.Context) {
 func (m *imageMonitor) recordLosses(ctx context.Context, groups []string) (hunts string) {
 	var lost []fsm.Range
 	for _, name := range groups {
-		slots := fsm.Range{Last: fsm.Slots - 1} // the controller has the edits of all hunts
+		slots, known := fsm.Range{Last: fsm.Slots - 1}, true // the controller has the edits of all hunts
 		for _, row := range m.meta.State().Partitions() {
 			if replica.Name(row.ID) == name {
-				slots = row.Range
+				slots, known = m.replicas.DivergedSlots(row)
 			}
+		}
+		if !known {
+			continue // until the next time
 		}
 		lost = append(lost, slots)
 		_ = m.dir.ReportDiverged(name, func() error { return m.recordLoss(ctx, slots) }) // or next time

@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -360,6 +361,36 @@ func TestLostWritesSuspendPrizes(t *testing.T) {
 			entry, _ := s.live(0).Meta.State().Hunt("fair")
 			return entry.Recovered != 0
 		})
+	})
+}
+
+// The teams whose writes were lost may since have moved to a new partition.
+func TestLossIncludesSlotsThatWereSplitOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 3, 2)
+		defer s.close()
+		before, _ := s.live(0).Meta.State().Partition(0)
+		s.playWithoutWitness(s.forgetWrites(), "crashed")
+		s.converge()
+		s.until("the status reports the loss", func() bool { return s.warns(laggingNode, "writes_lost") })
+
+		row := before
+		s.until("the partition has split", func() bool {
+			n := s.nodes[witnessNode].node
+			if n == nil {
+				return false
+			}
+			if row, _ = n.Meta.State().Partition(0); row.Range == before.Range {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+				defer cancel()
+				_ = n.Client.Split(ctx, row, row.Range.Last/2) // it fails until all replicas are rebuilt
+			}
+			return row.Range != before.Range
+		})
+
+		if slots, _ := s.nodes[witnessNode].node.Replicas.DivergedSlots(row); slots != before.Range {
+			t.Errorf("the loss is in the slots %v, want %v", slots, before.Range)
+		}
 	})
 }
 

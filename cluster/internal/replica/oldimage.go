@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
+	"cairn/fsm/controller/table"
 )
 
 // This file is the partitions' part of package oldimage. A node that starts from an old image, an older copy of its
@@ -57,6 +58,21 @@ func (s *Set) divergedReplicas() map[fsm.PartitionID]fsm.Replica {
 	return maps.Clone(s.diverged)
 }
 
+// DivergedSlots returns the slots in which a diverged replica of a partition may have had writes. Those include the
+// slots that the partition has given up in splits that the replica has not seen. It returns false while a replica is
+// being quarantined, because its slots are then about to be known.
+func (s *Set) DivergedSlots(row table.Partition) (fsm.Range, bool) {
+	if s.quarantining.Load() {
+		return fsm.Range{}, false
+	}
+
+	slots := row.Range
+	if had, ok := s.quarantinedSlots.Load(row.ID); ok {
+		slots.Last = max(slots.Last, had.(fsm.Range).Last) // a partition keeps its lower slots
+	}
+	return slots, true
+}
+
 // dropDiverged moves the state of diverged replicas to quarantine/, and drops them. Their names count as used, so the
 // controller assigns new incarnations. After a crash before the drop, the leader's next append marks a replica again.
 func (m *Manager) dropDiverged() {
@@ -65,7 +81,10 @@ func (m *Manager) dropDiverged() {
 		r := s.Get(p)
 		exists := (r != nil && r.group.Replica() == name) || s.Damaged()[p] == name
 		if exists {
-			if s.conf.Dir.MarkDiverged(Name(p)) != nil || !s.quarantineState(p, name) {
+			s.quarantining.Store(true)
+			kept := s.conf.Dir.MarkDiverged(Name(p)) == nil && s.quarantineState(p, name)
+			s.quarantining.Store(false)
+			if !kept {
 				continue // the disk is full
 			}
 			m.drop(p, "its log has diverged; its last state is in the data directory's quarantine/")

@@ -300,7 +300,8 @@ func (s *Set) quarantineState(p fsm.PartitionID, name fsm.Replica) bool {
 }
 
 // keepStateFiles adds to quarantine/ the state files that a stopped replica's newest snapshot refers to. The snapshot
-// has only the stubs of those hunts, and their files are collected once the replica is dropped.
+// has only the stubs of those hunts, and their files are collected once the replica is dropped. It also notes the
+// snapshot's slots for DivergedSlots.
 func (s *Set) keepStateFiles(p fsm.PartitionID) error {
 	snaps, err := s.conf.Dir.Snapshots(Name(p))
 	if err != nil {
@@ -310,6 +311,8 @@ func (s *Set) keepStateFiles(p fsm.PartitionID) error {
 	if _, err := raftgroup.Reapply(raftgroup.Config{Name: Name(p), Machine: machine, Snapshots: snaps}); err != nil {
 		return err
 	}
+
+	machine.View(func(m *partition.Machine) { s.quarantinedSlots.Store(p, m.Info().Range) })
 
 	var hashes []blob.Hash
 	for b := range machine.Blobs() {
