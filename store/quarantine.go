@@ -134,6 +134,29 @@ func (d *Dir) HasQuarantine() bool {
 	return len(entries) > 0
 }
 
+// lastSlotSuffix ends the names of the files that KeepLastSlot creates.
+const lastSlotSuffix = ".last-slot"
+
+// KeepLastSlot durably records the last slot of a partition's state that is moved to quarantine/.
+func (d *Dir) KeepLastSlot(name string, slot uint16) error {
+	if err := checkName(name); err != nil {
+		return err
+	}
+	dir := filepath.Join(d.path, quarantineDir)
+	if err := d.disk.writeSynced(filepath.Join(dir, name+lastSlotSuffix), fmt.Appendln(nil, slot)); err != nil {
+		return fmt.Errorf("record the slots of %s: %w", name, err)
+	}
+	return d.disk.SyncDir(dir)
+}
+
+// KeptLastSlot returns what KeepLastSlot has recorded since quarantine/ was last emptied, or 0.
+func (d *Dir) KeptLastSlot(name string) (slot uint16) {
+	if data, err := os.ReadFile(filepath.Join(d.path, quarantineDir, name+lastSlotSuffix)); err == nil {
+		_, _ = fmt.Sscan(string(data), &slot) // a crash may have left it empty, before the replica was dropped
+	}
+	return slot
+}
+
 // divergedSuffix ends the names of the files that MarkDiverged creates.
 const divergedSuffix = ".diverged"
 

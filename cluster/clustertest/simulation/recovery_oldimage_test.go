@@ -391,6 +391,14 @@ func TestLossIncludesSlotsThatWereSplitOff(t *testing.T) {
 		if slots, _ := s.nodes[witnessNode].node.Replicas.DivergedSlots(row); slots != before.Range {
 			t.Errorf("the loss is in the slots %v, want %v", slots, before.Range)
 		}
+
+		// The report may also be left to the next process.
+		s.crash(witnessNode)
+		s.start(witnessNode)
+		s.until("the node has restarted", func() bool { return s.nodes[witnessNode].node != nil })
+		if slots, _ := s.nodes[witnessNode].node.Replicas.DivergedSlots(row); slots != before.Range {
+			t.Errorf("after a restart, the loss is in the slots %v, want %v", slots, before.Range)
+		}
 	})
 }
 

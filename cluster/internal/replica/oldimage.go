@@ -67,9 +67,7 @@ func (s *Set) DivergedSlots(row table.Partition) (fsm.Range, bool) {
 	}
 
 	slots := row.Range
-	if had, ok := s.quarantinedSlots.Load(row.ID); ok {
-		slots.Last = max(slots.Last, had.(fsm.Range).Last) // a partition keeps its lower slots
-	}
+	slots.Last = max(slots.Last, fsm.Slot(s.conf.Dir.KeptLastSlot(Name(row.ID)))) // a partition keeps its lower slots
 	return slots, true
 }
 

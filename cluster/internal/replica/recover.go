@@ -300,8 +300,8 @@ func (s *Set) quarantineState(p fsm.PartitionID, name fsm.Replica) bool {
 }
 
 // keepStateFiles adds to quarantine/ the state files that a stopped replica's newest snapshot refers to. The snapshot
-// has only the stubs of those hunts, and their files are collected once the replica is dropped. It also notes the
-// snapshot's slots for DivergedSlots.
+// has only the stubs of those hunts, and their files are collected once the replica is dropped. It also records the
+// snapshot's slots for DivergedSlots, which may be called after a restart.
 func (s *Set) keepStateFiles(p fsm.PartitionID) error {
 	snaps, err := s.conf.Dir.Snapshots(Name(p))
 	if err != nil {
@@ -312,7 +312,11 @@ func (s *Set) keepStateFiles(p fsm.PartitionID) error {
 		return err
 	}
 
-	machine.View(func(m *partition.Machine) { s.quarantinedSlots.Store(p, m.Info().Range) })
+	var info partition.Info
+	machine.View(func(m *partition.Machine) { info = m.Info() })
+	if info.Initialized { // otherwise an attempt before a crash has moved the snapshots
+		err = s.conf.Dir.KeepLastSlot(Name(p), uint16(info.Range.Last))
+	}
 
 	var hashes []blob.Hash
 	for b := range machine.Blobs() {
@@ -320,5 +324,5 @@ func (s *Set) keepStateFiles(p fsm.PartitionID) error {
 			hashes = append(hashes, b.Hash)
 		}
 	}
-	return s.conf.Dir.KeepBlobs(Name(p), hashes)
+	return errors.Join(err, s.conf.Dir.KeepBlobs(Name(p), hashes))
 }

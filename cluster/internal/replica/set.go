@@ -83,9 +83,7 @@ type Set struct {
 	loaded       atomic.Int64  // see LoadedHunts
 	loads        atomic.Uint64 // see HuntLoads
 
-	// See DivergedSlots.
-	quarantining     atomic.Bool
-	quarantinedSlots sync.Map // an fsm.Range by fsm.PartitionID
+	quarantining atomic.Bool // see DivergedSlots
 
 	// Stopped replicas whose state may be intact only in memory, and when to retry saving the
 	// state of a fenced replica. Only the Manager's goroutine uses them.
