@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
@@ -77,12 +78,16 @@ func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res p
 	// The permit is held until the result is back. The scheduler therefore measures the latency of the whole
 	// path, and a slow leader lowers the limit of every node that forwards to it.
 	req := admission.Request{Class: admission.Class(cmd.Class), Hunt: cmd.Hunt, Team: cmd.Team, Partition: id}
-	err = e.scheduler.Do(ctx, req, func() (err error) {
-		res, err = e.client.Propose(ctx, id, cmd)
-		e.proposed(cmd.Act)
-		return err
-	})
-	return res, err
+	for attempt := 0; ; attempt++ {
+		err = e.scheduler.Do(ctx, req, func() (err error) {
+			res, err = e.client.Propose(ctx, id, cmd)
+			e.proposed(cmd.Act)
+			return err
+		})
+		if err == nil || !waitsOut(cmd, fsm.AsError(err)) || !delay.Backoff(ctx, attempt) {
+			return res, err
+		}
+	}
 }
 
 func (e *nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) error {

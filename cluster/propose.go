@@ -2,9 +2,11 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -44,14 +46,25 @@ func (e *nodeEngine) ProposeAll(ctx context.Context, cmds []*partition.Command) 
 	var wg sync.WaitGroup
 	for id, remaining := range byPartition {
 		wg.Go(func() {
-			for len(remaining) > 0 {
-				done := e.proposeTo(ctx, id, remaining, cmds, results)
-				remaining = remaining[done:]
+			for attempt := 0; len(remaining) > 0; attempt++ {
+				for done := 0; done < len(remaining); {
+					done += e.proposeTo(ctx, id, remaining[done:], cmds, results)
+				}
+				remaining = slices.DeleteFunc(remaining, func(i int) bool { return !waitsOut(cmds[i], results[i].Err) })
+				if len(remaining) > 0 && !delay.Backoff(ctx, attempt) {
+					return
+				}
 			}
 		})
 	}
 	wg.Wait()
 	return results
+}
+
+// waitsOut reports whether a command that has failed with err is proposed again, until its context ends. Bulk commands
+// wait instead of being rejected. They wait without a permit, which is what a leader's rejection is meant to free.
+func waitsOut(cmd *partition.Command, err *fsm.Error) bool {
+	return admission.Class(cmd.Class) == admission.Bulk && admission.IsBrief(err)
 }
 
 // bytesPerCommand is the size up to which a command counts as one for admission. A larger one counts

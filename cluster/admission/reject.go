@@ -24,6 +24,12 @@ const (
 // retry delay is random, between one and two seconds.
 func Reject(message string) *fsm.Error { return reject(message, minCeiling) }
 
+// IsBrief reports whether err is Overloaded for a reason that passes within moments, such as a full queue or a hunt
+// that is being compiled. That is so for the errors of Reject, but not for a lack of memory.
+func IsBrief(err *fsm.Error) bool {
+	return err != nil && err.Kind == fsm.Overloaded && err.After < minCeiling
+}
+
 func reject(message string, ceiling time.Duration) *fsm.Error {
 	return &fsm.Error{Kind: fsm.Overloaded, Msg: message, After: minRetry + rand.N(ceiling-minRetry)}
 }

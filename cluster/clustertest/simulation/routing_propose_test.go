@@ -7,11 +7,15 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster"
 	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/compiled"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -46,6 +50,59 @@ func checkCreated(t *testing.T, cmds []*partition.Command, results []partition.R
 			t.Errorf("%s has the result %+v, %v", cmds[i].Team, got, err)
 			return
 		}
+	}
+}
+
+// busyHooks rejects every command with an error until a time.
+type busyHooks struct {
+	engine.Hooks
+	until *atomic.Pointer[time.Time]
+	err   *fsm.Error
+}
+
+func (h busyHooks) Prepare(
+	ctx context.Context, r engine.Replica, cmd *partition.Command, p engine.Preparation,
+) (*partition.Command, error) {
+	if until := h.until.Load(); until != nil && time.Now().Before(*until) {
+		return nil, h.err
+	}
+	return h.Hooks.Prepare(ctx, r, cmd, p)
+}
+
+// A leader rejects commands while it compiles a large hunt, which it does again when the hunt spreads. Bulk commands
+// wait for that, but not for memory.
+func TestBulkCommandsOutlastBriefOverload(t *testing.T) {
+	for rejection, waits := range map[*fsm.Error]bool{admission.Reject("compiling"): true, compiled.ErrMemory: false} {
+		synctest.Test(t, func(t *testing.T) {
+			var until atomic.Pointer[time.Time]
+			s := newSimTuned(t, 3, 2, func(_ *simNode, c *cluster.Config) {
+				c.Attach = func(e engine.Engine) engine.Hooks {
+					attached := attachDefault(e).(gameHooks)
+					attached.Hooks = busyHooks{attached.Hooks, &until, rejection}
+					return attached
+				}
+			})
+			defer s.close()
+			h := s.create(1)
+
+			for i, sn := range s.nodes {
+				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+				defer cancel()
+				cmds := createTeams(h, fmt.Sprintf("n%d-", i), 2*fsm.HomeTeams)
+
+				until.Store(new(time.Now().Add(2 * time.Second)))
+				_, err := sn.node.Engine.Propose(ctx, cmds[0])
+				until.Store(new(time.Now().Add(2 * time.Second)))
+				results := sn.node.Engine.ProposeAll(ctx, cmds[1:])
+
+				if (err == nil) != waits || (results[0].Err == nil) != waits {
+					t.Errorf("after %v, the errors are %v and %v", rejection, err, errOf(results[0]))
+				}
+				if waits {
+					checkCreated(t, cmds[1:], results)
+				}
+			}
+		})
 	}
 }
 
