@@ -141,6 +141,7 @@ func SaveCreated(created *bool) Option { return func(k *call) { k.created = crea
 
 // call describes a request independently of the node it is sent to.
 type call struct {
+	op      *rest.Operation
 	method  string
 	path    string // escaped, with the query
 	key     string // Idempotency-Key
@@ -182,7 +183,7 @@ func newCall(op *rest.Operation, params, in any) call {
 
 // newCallAt describes a request to op without a body. path is escaped, and includes the query.
 func newCallAt(op *rest.Operation, path string) call {
-	k := call{method: op.Method, path: path, idempotent: op.Idempotent}
+	k := call{op: op, method: op.Method, path: path, idempotent: op.Idempotent}
 	if op.Keyed {
 		k.key = rand.Text() // unguessable, because replaying the key can return a team's token
 	}

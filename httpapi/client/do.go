@@ -247,6 +247,8 @@ func (c *Client) once(ctx context.Context, addr string, k call) (reply, error) {
 		return r, sent.classify(addr, k.method, fmt.Errorf("read the response: %w", err))
 	case len(data) > maxBody:
 		return r, fmt.Errorf("client: the response from %s exceeds %d bytes", addr, maxBody)
+	case resp.StatusCode == http.StatusBadRequest && k.isRejectedByOldNode(data):
+		return r, errOldNode()
 	case resp.StatusCode >= 400:
 		return r, problemError(resp, data)
 	case k.out == nil:
@@ -328,6 +330,7 @@ func (c *Client) request(ctx context.Context, addr string, k call, body io.Reade
 	}
 	k.setTransferHeaders(req)
 	maps.Copy(h, k.header)
+	k.excludeOldNodes(h)
 	return req, sent, nil
 }
 

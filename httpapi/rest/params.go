@@ -43,6 +43,10 @@ func (op *Operation) AllParams() []Param {
 	return all
 }
 
+// SinceSuffix may end the header Cairn-Timeout, and has no effect on this version. A node of version 2.1 ignores the
+// query parameters that it does not know, but rejects a request with this suffix.
+const SinceSuffix = ";since=2.2"
+
 // Sizes of a page, in rows.
 const (
 	DefaultPage = 100

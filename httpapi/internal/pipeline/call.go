@@ -119,7 +119,7 @@ func (c *Call) timeout() (time.Duration, error) {
 		return DefaultTimeout, nil
 	}
 
-	d, err := time.ParseDuration(header)
+	d, err := time.ParseDuration(strings.TrimSuffix(header, rest.SinceSuffix))
 	if err != nil || d <= 0 || d > MaxTimeout {
 		return 0, problem.Invalid("Cairn-Timeout",
 			"must be a duration like 3s, more than 0 and at most %v", MaxTimeout)

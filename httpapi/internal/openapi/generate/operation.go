@@ -62,7 +62,9 @@ var requestHeaders = map[string]string{
 	"If-Match":        "ETag of the version that was changed.",
 	"If-None-Match":   "ETag of a cached version. The response is 304 if it is current.",
 	"Range":           "One range of bytes, such as bytes=0-16383.",
-	"Cairn-Timeout":   "Request timeout, such as 3s: 10s by default, at most 60s. In a batch it applies to each line.",
+	"Cairn-Timeout": "Request timeout, such as 3s: 10s by default, at most 60s. In a batch it applies to each line. " +
+		"With the suffix `" + rest.SinceSuffix + "`, an older node rejects the request, " +
+		"instead of ignoring a new parameter.",
 }
 
 var pathExamples = map[string]any{"hunt": "old-town", "team": "red"} // those of the recorded examples

@@ -61,19 +61,31 @@ async function remove(url: string, sending: Promise<Response>): Promise<Response
 /** Asks the server for its warnings, findings and errors in the console's language. */
 export const languageHeader = ['Cairn-Language', language] as const;
 
+/** The parameters that a node of version 2.1 would ignore, with another result. */
+const ADDED_PARAMS = /[?&]revoke=true|\/v1\/hunts\?(.*&)?teams=|\/results\?(.*&)?(type|division)=/;
+
+/** Makes such a node reject a request with one of them, as it does for a timeout that it cannot read. */
+function excludeOldNodes(url: string, headers: Headers): void {
+  if (ADDED_PARAMS.test(url)) headers.set('Cairn-Timeout', `${headers.get('Cairn-Timeout') ?? '10s'};since=2.2`);
+}
+
 /** Returns the option that gives one request another timeout, in milliseconds. */
 export function withTimeout(timeout: number) {
   return {
     fetch(request: Request) {
       request.headers.set(...languageHeader);
-      const { method, headers, signal } = request;
+      const { method, signal } = request;
       const copy = request.clone(); // a body can be read only once
       const failed = (cause: unknown) => fail(cause, request.url, method);
+      function sendOnce(attempt: Request) {
+        excludeOldNodes(attempt.url, attempt.headers);
+        return send(attempt, timeout).catch(failed);
+      }
 
       const sending = withConfirmation(request.url, async (url) => {
-        if (url === request.url) return send(request, timeout).catch(failed);
+        if (url === request.url) return sendOnce(request);
         const body = (await copy.clone().text()) || undefined;
-        return send(new Request(url, { method, headers, signal, body }), timeout).catch(failed);
+        return sendOnce(new Request(url, { method, headers: copy.headers, signal, body }));
       });
       return method === 'DELETE' ? remove(request.url, sending) : sending;
     },
@@ -97,6 +109,7 @@ export async function fetchAny(url: string, init: RequestInit = {}): Promise<Res
   try {
     const headers = addCredentials(new Headers(init.headers));
     headers.set(...languageHeader);
+    excludeOldNodes(url, headers);
     const response = await fetch(url, { redirect: 'error', cache: 'no-store', ...init, headers });
     if (response.ok) return response;
     const fromNode = response.headers.get('Content-Type')?.startsWith('application/problem+json');

@@ -8,9 +8,9 @@ import { Canceled, IncompleteCorrection } from './confirmation';
 /** An error whose message is translated and says what to do. */
 export class UserError extends Error {}
 
-/** The paths and texts with which a node of version 2.1 rejects the fields that this console has added. */
+/** The paths and texts with which a node of version 2.1 rejects what this console has added. */
 const UNKNOWN_TO_OLD_NODE =
-  /^(: unknown field "defaults"|(mark\.match_case|replaces|open_registration): is not a field)/;
+  /^(: unknown field "defaults"|Cairn-Timeout: |(mark\.match_case|replaces|open_registration): is not a field)/;
 
 /** Such a node lacks the routes that this console has added, too. */
 const NO_ROUTE = 'no route matches this path';

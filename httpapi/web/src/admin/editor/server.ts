@@ -2,7 +2,7 @@ import type { Schemas, Team } from '../../data/model';
 import { editor as editorText } from '../../i18n/console';
 import { api, asApiError, body, readHunt, refresh } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
-import { awaitsUpgrade } from '../data/errors';
+import { awaitsUpgrade, isUnknownToOldNode } from '../data/errors';
 import { firstTeams } from '../teams/FirstTeams';
 import { toast } from '../ui';
 import { CodeLists } from './codes';
@@ -25,9 +25,7 @@ export function validate(source: JsonObject | string): Promise<Schemas['Validati
 export async function createHunt(document: JsonObject, teams = '') {
   const isList = /[\n\t]/.test(teams.trim());
   const names = new Set(isList ? [] : teams.split(/[,;]/).flatMap((name) => name.trim() || []));
-  const params = { query: { teams: [...names].join() || undefined } };
-  const post = (defaults: Value) =>
-    api.POST('/v1/hunts', { params, body: { ...document, defaults } as never, ...withTimeout(LONG_TIMEOUT) });
+  const post = (defaults: Value) => createWithTeams({ ...document, defaults }, [...names]);
 
   const version = document.defaults ?? versionIn(await validate({}));
   const created = await post(version).catch((cause) => {
@@ -36,6 +34,25 @@ export async function createHunt(document: JsonObject, teams = '') {
   });
   if (!created.data!.defaults) toast(editorText.create.defaultsPending, { tone: 'bad' });
   if (isList) firstTeams.set({ hunt: created.data!.id, list: teams });
+  return created;
+}
+
+/** Creates a hunt and its teams in one request, or in several on a node that awaits its upgrade. It can be repeated. */
+async function createWithTeams(document: JsonObject, names: string[]) {
+  const post = (teams?: string) =>
+    api.POST('/v1/hunts', { params: { query: { teams } }, body: document as never, ...withTimeout(LONG_TIMEOUT) });
+  try {
+    return await post(names.join() || undefined);
+  } catch (cause) {
+    if (names.length === 0 || !asApiError(cause).problem.errors?.some(isUnknownToOldNode)) throw cause;
+  }
+
+  const created = await post();
+  for (const [i, name] of names.entries()) {
+    const id = `team-${i + 1}`;
+    const params = { path: { hunt: created.data!.id }, header: { 'Idempotency-Key': id } };
+    await api.POST('/v1/hunts/{hunt}/teams', { params, body: { id, name } });
+  }
   return created;
 }
 
