@@ -5,8 +5,8 @@ var timelineMutants = []Mutant{
 	{
 		"timeline-skips-team", "a page that ends within a team's events is continued with the next team",
 		[]Change{{
-			"fsm/game/query_events.go", "		if read >= last {\n",
-			"		if read >= last || resumes && mutant.On(\"timeline-skips-team\") {\n",
+			"fsm/game/query_events.go", "	if read >= last {\n",
+			"	if read >= last || next.Seq != 0 && mutant.On(\"timeline-skips-team\") {\n",
 		}},
 	},
 	{

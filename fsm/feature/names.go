@@ -28,6 +28,7 @@ var gated = map[string][]string{
 	"the event team.changed": {"view.ListMilestones.Results"},
 	"the time of a deletion": {"game.registered.deletedAt"},
 	"the time of an import":  {"game.submitted.importedAt"},
+	"keeping voided events":  {"game.ExpireVoided"},
 
 	"meta on a new team":                {"game.CreateTeam.Meta", "game.registered.meta"},
 	"a search for a run's name or meta": {"catalog.Listing.Labels"},

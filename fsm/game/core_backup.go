@@ -113,7 +113,8 @@ func (b *Backup) addPartition(h *hunt, numbers map[fsm.ClueID]uint32, dropsRevis
 			}
 			records[i].Data = marshal(rec)
 		}
-		b.addJournal(t.ID, records, t.Journal.Cells())
+		cells, _ := splitCells(t.Journal) // clients follow a restored hunt from its start, without voided events
+		b.addJournal(t.ID, records, cells)
 	}
 
 	// Without its tombstone, the prize of a deleted team would go to the next team with its id.

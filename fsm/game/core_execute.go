@@ -132,7 +132,7 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record,
 	}
 	if rec.cell != nil {
 		tx.SetCell(*rec.cell, rec.cellTags)
-		h.chargeCells(tx)
+		h.chargeCells(tx, cmd.Header().Team)
 	}
 	if len(rec.events) == 0 {
 		return nil

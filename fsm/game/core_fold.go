@@ -123,6 +123,7 @@ func movesRelease(rec *record) bool {
 func (h *hunt) indexEvent(t *state.Team, rec *record) {
 	t.LastRecord = max(t.LastRecord, rec.at, rec.importedAt())
 	h.lastRecord = max(h.lastRecord, t.LastRecord)
+	h.mayHaveVoided = h.mayHaveVoided || t.Epoch > 0
 
 	seq := uint32(t.Journal.Len())
 	replaced := find[*unsolved](rec)

@@ -264,6 +264,7 @@ var arbitraryOthers = []*rapid.Generator[Command]{
 	arbitrary(func(c *Ask) { c.Clue = "" }),
 	arbitrary(func(c *HidePhoto) { c.Item = view.ItemRef{Seq: c.Item.Seq % 8} }),
 	arbitrary(func(*WithdrawPhoto) {}),
+	arbitrary(func(*ExpireVoided) {}),
 	arbitrary(func(c *Claim) { c.Item = view.ItemRef{Seq: c.Item.Seq % 8} }),
 	arbitrary(func(c *Decide) {
 		c.Item, c.Action, c.Bonus = view.ItemRef{Seq: c.Item.Seq % 8}, c.Action%(ActionReopen+1), 0

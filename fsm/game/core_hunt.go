@@ -33,6 +33,8 @@ type hunt struct {
 	lastRecord  fsm.Time // no record of a team or a tombstone is later
 	rewrittenAt fsm.Time // when a journal last changed without an event that says so; see rewrite.unannounced
 
+	mayHaveVoided bool // false if no team was reset or deleted, so that a search for voided events is needless
+
 	ledgers ordered.Map[fsm.TeamID, *prizeLedger] // by rules.LedgerID; these ids are not in Teams either
 	gone    gonePrizes                            // the prizes that have run out under the installed version
 
@@ -227,6 +229,7 @@ func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
 	child.teamsMemory = sumTeamsMemory(child)
 	h.teamsMemory -= child.teamsMemory
 	h.lastRecord, child.lastRecord = h.findLastRecord(), child.findLastRecord()
+	child.mayHaveVoided = h.mayHaveVoided
 	return child
 }
 

@@ -39,6 +39,10 @@ type rewrite struct {
 
 	removeFile *[sha256.Size]byte // the hash of a single file of the team, or nil
 
+	// See rule_voided.go.
+	removeVoided []partition.Cell // the team's oldest cells of voided events
+	addVoided    *partition.Cell
+
 	growth  int64            // bytes of memory that an import adds
 	changed int              // the number of records that were erased or imported
 	removed []partition.Blob // the files that were removed; set by commitRewrite
@@ -98,9 +102,16 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 		tx.Discard() // even if the journal is unchanged, because rejected guesses are only in the log
 	}
 	if w.removePages {
-		tx.RemoveCells(TagPage)
-		h.chargeCells(tx)
+		tx.RemoveCells(func(c partition.Cell) bool { return !isVoided(c) }, TagPage)
 	}
+	if n := len(w.removeVoided); n > 0 {
+		tx.RemoveCells(func(c partition.Cell) bool { return isVoided(c) && c.Name <= w.removeVoided[n-1].Name }, 0)
+	}
+	if w.addVoided != nil {
+		tx.SetCell(*w.addVoided, 0)
+	}
+	h.chargeCells(tx, c.Team)
+
 	if w.removeFiles {
 		w.removed = tx.RemoveBlobs()
 	} else if w.removeFile != nil {

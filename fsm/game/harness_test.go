@@ -123,7 +123,7 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 			o.Shifted, err = DecodeResult[bool](res.Body)
 		case *Tick, *DeleteTeam, *ResetTeam, *Erase, *Expire, *ImportTeam, *ImportVisits, *SetPageState, *RestoreTeam:
 		case *RecordPrize, *ClaimPrize, *AckWinners, *MarkWinner, *FencePrize, *ReconcilePrize, *ResumePrize:
-		case *AwardPrize, *ForgetAddresses, *AcceptClaims, *WithdrawPhoto:
+		case *AwardPrize, *ForgetAddresses, *AcceptClaims, *WithdrawPhoto, *ExpireVoided:
 		case *Adjust, *Undo:
 			o.Adjustment, err = DecodeResult[view.Adjustment](res.Body)
 		default:

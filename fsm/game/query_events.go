@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"iter"
 
-	"cairn/fsm"
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/view"
 )
@@ -88,49 +87,87 @@ func (r Reader) readWindow(page *view.Events, q view.ListEvents) {
 // eventsInWindow yields the events of a team that follow a cursor within its window, each with the cursor after it.
 func (h *hunt) eventsInWindow(c changedTeam, after view.Cursor, v *index.Valuer) iter.Seq2[view.Event, view.Cursor] {
 	return func(yield func(view.Event, view.Cursor) bool) {
-		resumes := c.id == after.Team
 		next := after
-		next.Team, next.Seq, next.Window = c.id, 0, view.Window{Until: after.Window.Until}
-		if c.deletedAt != 0 && c.deletedAt < after.Window.Until && !resumes {
-			if !yield(view.Event{Team: c.id, Entry: deletionEntry(c.deletedAt)}, next) {
-				return
-			}
-		}
-		t := c.team
-		if t == nil {
-			return
+		if resumes := c.id == after.Team; !resumes {
+			next.Team, next.Seq, next.Window = c.id, 0, view.Window{Until: after.Window.Until}
 		}
 
-		beforeWindow := loggedBefore(t, after.At)
-		read := beforeWindow
-		switch {
-		case resumes && after.Window.Epoch == t.Epoch:
-			read = max(read, after.Seq)
-		case resumes:
-			read = max(read, after.Window.Kept)
-		}
-		last := loggedBefore(t, after.Window.Until)
-		if read >= last {
-			return
-		}
+		for i, part := range h.segmentsSince(c, after.At) {
+			isOwn := i == 1 // and not a deleted team's
+			for n := range part.voided {
+				e := &part.voided[n]
+				if e.loggedAt() >= after.Window.Until {
+					return
+				}
+				if e.compare(next.Window.Epoch, next.Seq) <= 0 {
+					continue
+				}
 
-		next.Window.Epoch, next.Window.Kept = t.Epoch, t.CountKept(read)
-		for rec, entry := range scoredRecords(h, t, v, read) {
-			event := view.Event{Team: c.id, Entry: *entry, ImportedAt: rec.importedAt()}
-			event.Revises = beforeWindow > 0 && h.revisesEntries(rec, entry)
-			next.Seq = entry.Seq
-			if t.IsKept(entry.Seq) {
-				next.Window.Kept++
-				event.Kept = next.Window.Kept
+				event := view.Event{Team: c.id, Entry: e.entry, ImportedAt: e.importedAt}
+				event.Revises = e.revises && after.At != 0
+				next.Seq, next.Window.Epoch, next.Window.Kept = e.entry.Seq, e.epoch, e.keptBefore
+				if e.kept {
+					next.Window.Kept++
+					event.Kept = next.Window.Kept
+				}
+				if e.kept && isOwn { // the journal still has the record, and its texts
+					stored := entryOf(h, c.team, recordAt(c.team, event.Kept), event.Kept)
+					event.Entry.Text, event.Entry.Player = stored.Text, stored.Player
+				}
+				if !yield(event, next) {
+					return
+				}
 			}
-			if !yield(event, next) || entry.Seq == last {
+
+			if part.from < part.to && !h.yieldRecords(c, part, &next, v, yield) {
 				return
 			}
 		}
 	}
 }
 
-func deletionEntry(at fsm.Time) view.Entry { return view.Entry{At: at, Type: view.EntryDeleted} }
+// yieldRecords is the part of eventsInWindow that reads the records of a segment. It advances next, and returns false
+// if yield has.
+func (h *hunt) yieldRecords(
+	c changedTeam, part segment, next *view.Cursor, v *index.Valuer, yield func(view.Event, view.Cursor) bool,
+) bool {
+	t := c.team
+	read := part.from
+	switch {
+	case next.Window.Epoch == t.Epoch:
+		read = max(read, next.Seq)
+	case next.Window.Epoch >= c.firstEpoch: // a reset has numbered the records that it has kept again
+		read = max(read, next.Window.Kept)
+	}
+	last := min(part.to, loggedBefore(t, next.Window.Until))
+	if read >= last {
+		return true
+	}
+
+	earlier, hasReadSome := keptFromEarlierEpochs(t), loggedBefore(t, next.At) > 0
+	next.Window.Kept = t.CountKept(read)
+	for rec, entry := range scoredRecords(h, t, v, read) {
+		event := view.Event{Team: c.id, Entry: *entry, ImportedAt: rec.importedAt()}
+		event.Revises = hasReadSome && h.revisesEntries(rec, entry)
+		if t.IsKept(entry.Seq) {
+			next.Window.Kept++
+			event.Kept = next.Window.Kept
+		}
+
+		// A record from an earlier epoch precedes the team's voided events, so the cursor must not pass those.
+		next.Window.Epoch, next.Seq = t.Epoch, entry.Seq
+		if entry.Seq <= earlier {
+			next.Window.Epoch, next.Seq = c.firstEpoch, 0
+		}
+		if !yield(event, *next) {
+			return false
+		}
+		if entry.Seq == last {
+			break
+		}
+	}
+	return true
+}
 
 // revisesEntries reports whether a record, with its entry, may have changed earlier entries of its team's timeline: by
 // erasing their texts, or by changing their points as scoreLedger describes.

@@ -60,9 +60,33 @@ func (r Reader) DueTeams(now, restored fsm.Time, limit int) (due []fsm.TeamID) {
 	return due
 }
 
+// VoidedPeriod returns how long the hunt keeps the events that a reset or a deletion has voided, or 0 if it has none.
+func (r Reader) VoidedPeriod() time.Duration {
+	if h := r.hunt; h != nil && h.mayHaveVoided {
+		return h.voidedPeriod()
+	}
+	return 0
+}
+
+// DueVoided returns up to limit ids of teams and tombstones for which an ExpireVoided would remove events at now.
+func (r Reader) DueVoided(now fsm.Time, limit int) (due []fsm.TeamID) {
+	if r.hunt == nil {
+		return nil
+	}
+	for id, at := range r.hunt.voidedExpiries {
+		if at <= now {
+			due = append(due, id)
+		}
+		if len(due) == limit {
+			break
+		}
+	}
+	return due
+}
+
 // NextWork returns when the hunt next needs its periodic work, if it does not change: the earliest time at which
-// DueTeams or PrizeWork returns something, or fsm.Never. The result is not after now if there is such work already, or
-// if the hunt is not installed. A hunt is unloaded from memory only if that time is not near.
+// DueTeams, DueVoided or PrizeWork returns something, or fsm.Never. The result is not after now if there is such work
+// already, or if the hunt is not installed. A hunt is unloaded from memory only if that time is not near.
 func (r Reader) NextWork(now, restored fsm.Time) fsm.Time {
 	h := r.hunt
 	if h == nil || len(r.PrizeWork(now, restored)) > 0 {
@@ -78,5 +102,8 @@ func (r Reader) NextWork(now, restored fsm.Time) fsm.Time {
 		next = min(next, l.addressesExpireAt(h.Rules.Retain, restored))
 		return true
 	})
+	for _, at := range h.voidedExpiries {
+		next = min(next, at)
+	}
 	return next
 }

@@ -2,11 +2,13 @@ package game
 
 import (
 	"iter"
+	"slices"
 	"sort"
 
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
 )
 
 // A client follows a hunt with a view.Cursor for each range of slots. It orders a record by the log time of its
@@ -119,6 +121,43 @@ type changedTeam struct {
 	id        fsm.TeamID
 	team      *state.Team // nil if it has been deleted
 	deletedAt fsm.Time    // of the team or of its predecessor, unless that is too early; or 0
+
+	firstEpoch uint32           // the epoch that the latest deletion began, or 0
+	voided     []partition.Cell // see rule_voided.go
+}
+
+func changeOf(t *state.Team, since fsm.Time) changedTeam {
+	_, voided := splitCells(t.Journal)
+	return changedTeam{t.ID, t, predecessorDeletedAt(t, since), firstEpoch(t), voided}
+}
+
+// segment is a part of a team's events: voided events, and then the journal's records after from, up to to.
+type segment struct {
+	voided   []voidedEvent
+	from, to uint32
+}
+
+// segmentsSince returns a team's events from a log time on, in order and each once:
+//
+//  1. The voided events of deleted teams with its id, and the last deletion.
+//  2. The records that resets have kept, as far as their voided events have expired.
+//  3. The team's own voided events.
+//  4. The records of its current epoch.
+func (h *hunt) segmentsSince(c changedTeam, since fsm.Time) [2]segment {
+	voided := h.voidedSince(c, since)
+	t := c.team
+	if t == nil {
+		return [2]segment{{voided: voided}}
+	}
+
+	earlier := keptFromEarlierEpochs(t)
+	predecessors, own, expired := voided, []voidedEvent(nil), earlier
+	if i := slices.IndexFunc(voided, func(e voidedEvent) bool { return e.compare(c.firstEpoch, 0) > 0 }); i >= 0 {
+		predecessors, own, expired = voided[:i], voided[i:], voided[i].keptBefore
+	}
+
+	before := loggedBefore(t, since)
+	return [2]segment{{predecessors, before, expired}, {own, max(before, earlier), uint32(t.Journal.Len())}}
 }
 
 // changedSince yields the teams and tombstones that have a record at or after since, in the order of their ids,
@@ -135,7 +174,7 @@ func (h *hunt) changedSince(since fsm.Time, from fsm.TeamID) iter.Seq[changedTea
 					return false
 				}
 				if gone.at != 0 && gone.at >= since {
-					more = yield(changedTeam{id: id, deletedAt: gone.at})
+					more = yield(changedTeam{id: id, deletedAt: gone.at, firstEpoch: gone.Epoch, voided: gone.voided})
 				}
 				return more
 			})
@@ -147,7 +186,7 @@ func (h *hunt) changedSince(since fsm.Time, from fsm.TeamID) iter.Seq[changedTea
 				state.CountSteps(1)
 				if t.LastRecord >= since {
 					tombstonesBefore(id)
-					more = more && yield(changedTeam{id, t, predecessorDeletedAt(t, since)})
+					more = more && yield(changeOf(t, since))
 				}
 				return more
 			})

@@ -17,6 +17,7 @@ type follower struct {
 	cursors []view.RangeCursor
 	seen    map[string]bool
 	last    map[fsm.TeamID]view.Entry
+	events  []view.Event
 }
 
 func newFollower(ref fsm.HuntRef, ranges int) *follower {
@@ -52,6 +53,7 @@ func (f *follower) read(t testing.TB, limit int, partitions ...*machine) (more b
 				}
 				f.seen[eventKey(e)] = true
 				f.last[e.Team] = e.Entry
+				f.events = append(f.events, e)
 			}
 			next = append(next, view.RangeCursor{Slots: page.Slots, After: page.Next})
 			more = more || page.More
@@ -164,7 +166,7 @@ func TestDeletionOutlivesTombstone(t *testing.T) {
 	early.catchUp(t, 1, m)
 	applyAt(t, m, epoch+20, &CreateTeam{Envelope: to(benchTeam(0), "again"), Name: "Again"})
 
-	deletion := eventKey(view.Event{Team: benchTeam(0), Entry: deletionEntry(epoch + 10)})
+	deletion := eventKey(view.Event{Team: benchTeam(0), Entry: deletionEvent(1, epoch+10).entry})
 	for _, f := range []*follower{early, late} {
 		f.catchUp(t, 1, m)
 		f.requireAll(t, m)

@@ -35,7 +35,7 @@ func (r Reader) ListMilestones(q view.ListMilestones) (pages []view.Milestones, 
 	}
 	for i, found := range r.findMilestones(q, pages, oldest) {
 		page := &pages[i]
-		for _, k := range firstCursors(found, q.Limit) {
+		for _, k := range firstFound(found, q.Limit) {
 			page.List = append(page.List, h.describeMilestone(k, q.Results, valuer))
 		}
 		if len(page.List) == q.Limit {
@@ -49,9 +49,9 @@ func (r Reader) ListMilestones(q view.ListMilestones) (pages []view.Milestones, 
 
 // findMilestones finds the next milestones of each page, in one visit of the teams. Element i of the result has at
 // least the first q.Limit milestones of page i's slots that follow its Next and precede the log time. It is unsorted
-// and may have more, so the caller passes it to firstCursors. oldest is the earliest time of the pages' cursors.
-func (r Reader) findMilestones(q view.ListMilestones, pages []view.Milestones, oldest fsm.Time) [][]view.Cursor {
-	found := make([][]view.Cursor, len(pages))
+// and may have more, so the caller passes it to firstFound. oldest is the earliest time of the pages' cursors.
+func (r Reader) findMilestones(q view.ListMilestones, pages []view.Milestones, oldest fsm.Time) [][]foundMilestone {
+	found := make([][]foundMilestone, len(pages))
 	if oldest >= r.logTime() {
 		return found
 	}
@@ -67,6 +67,9 @@ func (r Reader) findMilestones(q view.ListMilestones, pages []view.Milestones, o
 		}
 
 		for k := range r.hunt.milestonesSince(changed, pages[p].Next.At, q.Results) {
+			if r.m.Level() < 7 { // a webhook stores its cursor, and older nodes know no Window
+				k.Window.Epoch = 0
+			}
 			if k.Compare(worst[p]) > 0 {
 				break
 			}
@@ -74,65 +77,76 @@ func (r Reader) findMilestones(q view.ListMilestones, pages []view.Milestones, o
 				found[p] = append(found[p], k)
 			}
 			if len(found[p]) > 4*q.Limit {
-				found[p] = firstCursors(found[p], q.Limit)
-				worst[p] = found[p][q.Limit-1]
+				found[p] = firstFound(found[p], q.Limit)
+				worst[p] = found[p][q.Limit-1].Cursor
 			}
 		}
 	}
 	return found
 }
 
-// firstCursors sorts list, and returns its first limit cursors.
-func firstCursors(list []view.Cursor, limit int) []view.Cursor {
-	slices.SortFunc(list, view.Cursor.Compare)
+// foundMilestone is the position of a milestone.
+type foundMilestone struct {
+	view.Cursor
+	voided *voidedEvent // nil if the team's journal has the record
+}
+
+// firstFound sorts list, and returns its first limit elements.
+func firstFound(list []foundMilestone, limit int) []foundMilestone {
+	slices.SortFunc(list, func(a, b foundMilestone) int { return a.Compare(b.Cursor) })
 	return list[:min(len(list), limit)]
 }
 
-// milestonesSince yields the positions of a team's milestones from a time on. With results, it also yields the team's
-// deletion, and every record except the guesses that cannot change a score.
-func (h *hunt) milestonesSince(c changedTeam, since fsm.Time, results bool) iter.Seq[view.Cursor] {
-	return func(yield func(view.Cursor) bool) {
-		k := view.Cursor{At: c.deletedAt, Team: c.id, Rewind: h.Rules.Rewind.Number}
-		t := c.team
-		if (results && c.deletedAt != 0 && !yield(k)) || t == nil {
-			return
-		}
-
-		for k.Seq = loggedBefore(t, since) + 1; int(k.Seq) <= t.Journal.Len(); k.Seq++ {
-			mark := t.Mark(int(k.Seq - 1))
-			isFreeGuess := t.IsSubmission(k.Seq) && mark&state.MarkScore == 0 && !h.Scoring.WrongPriced
-			if mark&state.MarkMilestone == 0 && (!results || isFreeGuess) {
-				continue
+// milestonesSince yields a team's milestones from a time on. With results, it also yields the team's deletion, and
+// every record except the guesses that cannot change a score.
+func (h *hunt) milestonesSince(c changedTeam, since fsm.Time, results bool) iter.Seq[foundMilestone] {
+	return func(yield func(foundMilestone) bool) {
+		k := view.Cursor{Team: c.id, Rewind: h.Rules.Rewind.Number}
+		for _, part := range h.segmentsSince(c, since) {
+			for i := range part.voided {
+				e := &part.voided[i]
+				k.At, k.Window.Epoch, k.Seq = e.loggedAt(), e.epoch, e.entry.Seq
+				isWanted := e.milestone.SolvedAt != 0 || e.milestone.Item != "" || (results && e.changes)
+				if isWanted && !yield(foundMilestone{k, e}) {
+					return
+				}
 			}
-			if k.At = loggedAt(t, k.Seq); !yield(k) {
-				return
+
+			t := c.team
+			for k.Seq = part.from + 1; k.Seq <= part.to; k.Seq++ {
+				mark := t.Mark(int(k.Seq - 1))
+				isFreeGuess := t.IsSubmission(k.Seq) && mark&state.MarkScore == 0 && !h.Scoring.WrongPriced
+				if mark&state.MarkMilestone == 0 && (!results || isFreeGuess) {
+					continue
+				}
+				if k.At, k.Window.Epoch = loggedAt(t, k.Seq), t.Epoch; !yield(foundMilestone{Cursor: k}) {
+					return
+				}
 			}
 		}
 	}
 }
 
-func (h *hunt) describeMilestone(k view.Cursor, results bool, v *index.Valuer) view.Milestone {
-	if k.Seq == 0 {
-		return view.Milestone{Cursor: k, Change: new(deletionEntry(k.At))}
+func (h *hunt) describeMilestone(k foundMilestone, results bool, v *index.Valuer) view.Milestone {
+	t, exists := h.Teams.Get(k.Team)
+	if e := k.voided; e != nil {
+		m := e.milestone
+		m.Cursor = k.Cursor
+		if exists && e.compare(firstEpoch(t), 0) > 0 { // a deleted team's name is gone
+			m.Name = t.Name
+		}
+		if results && e.changes {
+			m.Change = &e.entry
+		}
+		return m
 	}
 
-	t, _ := h.Teams.Get(k.Team)
 	rec := recordAt(t, k.Seq)
-	m := view.Milestone{Cursor: k, Name: t.Name, Test: t.Kind == view.Test}
-	if it := t.Item(k.Seq); it != nil {
-		m.Clue = h.ClueID(it.Clue)
-		m.Item = it.Kind.String()
-		m.ItemID = t.ItemID(it.Seq)
-	}
-	if e := find[*solved](rec); e != nil && t.Mark(int(k.Seq-1))&state.MarkMilestone != 0 {
-		m.Clue = h.ClueID(e.clue)
-		m.SolvedAt = rec.at - e.age
-		m.Finish = m.Clue == h.Rules.FinishClue
-	}
-
+	m := h.milestoneOf(t, rec, k.Seq)
+	m.Cursor = k.Cursor
 	if results {
 		for entry := range timelineOf(h, t, v, k.Seq-1) {
-			if entry.Points != 0 || entry.Penalty != 0 || rec.changesResult() {
+			if rec.changesResult(entry) {
 				m.Change = entry
 			}
 			break
@@ -141,8 +155,27 @@ func (h *hunt) describeMilestone(k view.Cursor, results bool, v *index.Valuer) v
 	return m
 }
 
-// changesResult reports whether rec changes its team's result or status even if it adds neither points nor time.
-func (rec *record) changesResult() bool {
+// milestoneOf describes t's record at a journal position, without a Cursor and a Change.
+func (h *hunt) milestoneOf(t *state.Team, rec *record, seq uint32) view.Milestone {
+	m := view.Milestone{Name: t.Name, Test: t.Kind == view.Test}
+	if it := t.Item(seq); it != nil {
+		m.Clue = h.ClueID(it.Clue)
+		m.Item = it.Kind.String()
+		m.ItemID = t.ItemID(it.Seq)
+	}
+	if e := find[*solved](rec); e != nil && t.Mark(int(seq-1))&state.MarkMilestone != 0 {
+		m.Clue = h.ClueID(e.clue)
+		m.SolvedAt = rec.at - e.age
+		m.Finish = m.Clue == h.Rules.FinishClue
+	}
+	return m
+}
+
+// changesResult reports whether rec, with its entry, changes its team's result or status.
+func (rec *record) changesResult(entry *view.Entry) bool {
+	if entry.Points != 0 || entry.Penalty != 0 {
+		return true
+	}
 	return slices.ContainsFunc(rec.events, func(e event) bool {
 		switch e := e.(type) {
 		case *solved, *unsolved, *hintTaken, *adjusted, *undone, *reset:

@@ -73,6 +73,9 @@ func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 	// A record that Fold rejects after the commit would stop every replica, so a scratch hunt folds all records first.
 	// Each new record is checked against the team as the earlier records have left it.
 	w := &rewrite{changed: len(fresh), unannounced: true}
+	if replaced, isDeleted := h.deleted.Get(cmd.Team); isDeleted {
+		w.removeVoided = replaced.voided // the archive may bring the same events back
+	}
 	scratch := emptyHunt()
 	scratch.Ruleset = h.Ruleset
 	for i := range existing.Len() + len(fresh) {

@@ -72,7 +72,7 @@ func (cmd *SetPageState) decide(h *hunt, t *state.Team, now fsm.Time) (record, *
 	if t.Restricted(cmd.Generation) {
 		quota = openPagesQuota
 	}
-	if growth := rec.cellGrowth(t); growth > 0 && t.Journal.CellsSize()+growth > quota {
+	if growth := rec.cellGrowth(t); growth > 0 && playCellsSize(t.Journal)+growth > quota {
 		return record{}, fsm.Errorf(fsm.TooLarge, "the states of all of the team's pages may have %d KiB", quota>>10)
 	}
 	return rec, nil
@@ -115,12 +115,17 @@ func (rec *record) cellGrowth(t *state.Team) int {
 	return rec.cell.Size() - t.Journal.Cell(rec.cell.Name).Size()
 }
 
-// chargeCells recounts the memory of the command's team after its cells have changed. If the team is a visitor, it also
-// updates the team's entry in the order of eviction.
-func (h *hunt) chargeCells(tx *partition.Tx) {
+// chargeCells recounts the memory of the command's team, or of its tombstone, after its cells have changed. If the team
+// is a visitor, it also updates the team's entry in the order of eviction.
+func (h *hunt) chargeCells(tx *partition.Tx, id fsm.TeamID) {
 	if t, exists := tx.Derived().(*state.Team); exists {
 		h.Visitors.Remove(t)
 		h.updateMemory(t)
 		h.Visitors.Add(t)
+	} else if gone, isDeleted := h.deleted.Get(id); isDeleted {
+		h.teamsMemory -= gone.estimateMemory()
+		_, gone.voided = splitCells(tx.Journal())
+		h.teamsMemory += gone.estimateMemory()
+		h.deleted.Set(id, gone)
 	}
 }

@@ -73,7 +73,7 @@ func (cmd *ReportPhone) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 
 	others := slices.DeleteFunc(phoneReports(t), func(r phoneReport) bool { return r.Phone == latest.Phone })
 	rec.cell = &partition.Cell{Name: phonesCell, Data: wire.Marshal(append(others, latest))}
-	if len(others) >= MaxPhones || t.Journal.CellsSize()+rec.cellGrowth(t) > partition.MaxCells {
+	if len(others) >= MaxPhones || playCellsSize(t.Journal)+rec.cellGrowth(t) > partition.MaxCells {
 		rec.cell = nil
 	}
 	return rec, nil

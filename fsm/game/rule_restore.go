@@ -53,8 +53,8 @@ func (cmd *RestoreTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *f
 		return record{}, ErrRestoreInterrupted
 	case c != nil:
 		rec := record{at: now, cell: c}
-		if t == nil || c.Name == "" || len(c.Writes) > partition.MaxCellWrites ||
-			existing.CellsSize()+rec.cellGrowth(t) > partition.MaxCells {
+		if t == nil || c.Name == "" || c.Name >= voidedPrefix || len(c.Writes) > partition.MaxCellWrites ||
+			playCellsSize(existing)+rec.cellGrowth(t) > partition.MaxCells {
 			return record{}, fsm.Errorf(fsm.Invalid, "the state of a page of team %s is not valid", cmd.Team)
 		}
 		if c.Name != phonesCell { // any other cell is the state of a page, as SetPageState writes it

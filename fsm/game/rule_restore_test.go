@@ -54,14 +54,18 @@ func TestRestoreFromBackup(t *testing.T) {
 			return
 		}
 		got := restoreInto(t, m.LogTime(), ref, from).hunt(ref.ID, ref.Incarnation)
-		if string(got.encoded) != string(from.encoded) ||
-			!reflect.DeepEqual(got.deleted.Values(), from.deleted.Values()) {
+		tombstones := from.deleted.Values()
+		for i := range tombstones {
+			tombstones[i].voided = nil // a backup has no voided events
+		}
+		if string(got.encoded) != string(from.encoded) || !reflect.DeepEqual(got.deleted.Values(), tombstones) {
 			t.Fatal("the history or the tombstones differ")
 		}
 		for want := range from.AllTeams() {
 			team, _ := got.Teams.Get(want.ID)
+			cells, _ := splitCells(want.Journal)
 			if !reflect.DeepEqual(recordsOf(team.Journal), recordsOf(want.Journal)) ||
-				!reflect.DeepEqual(team.Journal.Cells(), want.Journal.Cells()) ||
+				!reflect.DeepEqual(team.Journal.Cells(), append([]partition.Cell(nil), cells...)) ||
 				!reflect.DeepEqual(team.Totals, want.Totals) {
 				t.Fatalf("team %s differs", want.ID)
 			}

@@ -27,7 +27,7 @@ type DeleteTeam struct {
 
 func (*DeleteTeam) validate() *fsm.Error { return nil }
 
-func (cmd *DeleteTeam) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+func (cmd *DeleteTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	if t == nil {
 		return record{}, errNoTeam(cmd.Team)
 	}
@@ -49,6 +49,7 @@ func (cmd *DeleteTeam) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fs
 
 	rec := newRecord(now, &deleted{t.Generation, state.Lineage{Epoch: t.Epoch}.Next(requests)})
 	rec.rewrite = &rewrite{removeFiles: true, removePages: true}
+	h.keepVoided(rec.rewrite, t, now)
 	return rec, nil
 }
 
@@ -63,7 +64,8 @@ type deleted struct {
 // tombstone is a deleted event with the time of its record, which is 0 if it was restored from a backup of version 2.1.
 type tombstone struct {
 	*deleted
-	at fsm.Time
+	at     fsm.Time
+	voided []partition.Cell // see rule_voided.go
 }
 
 func (e *deleted) code(c *wire.Codec) {
@@ -83,16 +85,19 @@ func (e *deleted) foldJournal(h *hunt, id fsm.TeamID, j *partition.Journal, rec 
 	if j.Len() > 1 || len(rec.events) > 1 || !isTeamID(id) {
 		return errTombstone
 	}
-	h.deleted.Set(id, tombstone{e, rec.at})
+	_, voided := splitCells(j)
+	gone := tombstone{e, rec.at, voided}
+	h.deleted.Set(id, gone)
+	h.mayHaveVoided = true
 	h.lastRecord = max(h.lastRecord, rec.at)
-	h.teamsMemory += e.estimateMemory()
+	h.teamsMemory += gone.estimateMemory()
 	return nil
 }
 
 // estimateMemory returns the tombstone's bytes in the hunt's memory budget. The retired requests are the deleted team's
 // commands whose retries must be rejected. They count twice, because both the event and the journal hold them.
-func (e *deleted) estimateMemory() int64 {
-	return int64(state.TombstoneMemory + 2*state.RequestMemory*len(e.Retired))
+func (t tombstone) estimateMemory() int64 {
+	return int64(state.TombstoneMemory + 2*state.RequestMemory*len(t.Retired) + sizeOfCells(t.voided)*9/8)
 }
 
 func (*deleted) describe(*hunt, *state.Team, *view.Entry) {}

@@ -58,6 +58,7 @@ func (cmd *ResetTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm
 		next.Retired = next.Retired[1:] // or repeated resets would grow the team without a budget
 	}
 
+	h.keepVoided(w, t, now)
 	rec := newRecord(now, &reset{Lineage: next})
 	rec.rewrite = w
 	return rec, nil

@@ -2,8 +2,11 @@ package game
 
 import (
 	"fmt"
+	"slices"
+	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -60,6 +63,11 @@ func (h *history) nextOfAnyKind() (fsm.Time, operation) {
 		}
 	case 11: // a claim of a random item seldom meets an open item
 		return now, h.claimOr(op)
+	case 12:
+		later := now + state.Micros(VoidedPeriod)
+		if due := NewReader(h.Machine, h.ref).DueVoided(later, 1); slices.Contains(due, e.Team) {
+			return now, &ExpireVoided{Envelope: e, Now: later - fsm.Time(g.pick(2))*state.Micros(time.Minute)}
+		}
 	}
 	if s, ok := op.(*Submit); ok && s.Match == Pending {
 		s.Form = view.Form(g.pick(int(view.Forms)))

@@ -7,8 +7,10 @@ import (
 	"cairn/fsm/wire"
 )
 
-// MaxCells limits the sum of Cell.Size over a team's cells. The game must enforce it.
+// MaxCells limits the sum of Cell.Size over a team's cells of one kind. The game has two kinds, and must enforce it.
 const MaxCells = 1 << 20
+
+const maxAllCells = 2 * MaxCells
 
 // MaxCellWrites limits Cell.Writes.
 const MaxCellWrites = 16
@@ -92,11 +94,20 @@ func (tx *Tx) SetCell(c Cell, tags Tags) {
 	tx.setCells(next, tags)
 }
 
-// RemoveCells removes all cells of the team.
-func (tx *Tx) RemoveCells(tags Tags) {
-	if tx.journal.cells != nil {
-		tx.setCells(nil, tags)
+// RemoveCells removes the team's cells for which remove returns true.
+func (tx *Tx) RemoveCells(remove func(Cell) bool, tags Tags) {
+	if !slices.ContainsFunc(tx.journal.Cells(), remove) {
+		return
 	}
+
+	next := &cells{list: slices.DeleteFunc(slices.Clone(tx.journal.Cells()), remove)}
+	for _, c := range next.list {
+		next.size += c.Size()
+	}
+	if len(next.list) == 0 {
+		next = nil
+	}
+	tx.setCells(next, tags)
 }
 
 func (tx *Tx) setCells(next *cells, tags Tags) {
@@ -121,7 +132,7 @@ func readCells(r *wire.Reader) *cells {
 		r.Tagged(&c)
 		s.list = append(s.list, c)
 		s.size += c.Size()
-		if c.Name <= last || s.size > MaxCells || len(c.Writes) > MaxCellWrites {
+		if c.Name <= last || s.size > maxAllCells || len(c.Writes) > MaxCellWrites {
 			r.Fail("cell %.64q is out of order or exceeds a limit", c.Name)
 		}
 		last = c.Name

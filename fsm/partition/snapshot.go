@@ -75,7 +75,7 @@ const (
 	maxHuntFrame   = MaxRules + MaxState + 4<<10
 	maxBlobFrame   = MaxBlobLocation + 1<<10
 	maxNoticeFrame = fsm.MaxNotice + 1<<10
-	maxTeamFrame   = MaxJournal + MaxCells + 1<<10
+	maxTeamFrame   = MaxJournal + maxAllCells + 1<<10
 )
 
 // Frozen is an immutable copy of a machine's durable state. It is safe for

@@ -10,8 +10,8 @@ var GetHuntTimeline = declare[HuntTimelineParams, None, HuntTimeline](Operation{
 	ID: "getHuntTimeline", Method: "GET", Path: huntPath + "/timeline", Access: permission.Results,
 	Summary: "Follow the events of all teams, with a token that can be kept",
 	Doc: "Each team's events are in order, and the freeze does not apply. Keep `next_page_token`: at any later " +
-		"time and on any node, it gives each new event once. Resetting or deleting a team also removes its " +
-		"unread events, so catch up first.",
+		"time and on any node, it gives each new event once. The events before a reset or a deletion of " +
+		"a team remain for seven days, without their texts.",
 	Errors:     []fsm.Kind{fsm.Conflict},
 	ForReaders: true,
 })

@@ -87,7 +87,7 @@ type WebhookEvent struct {
 type WebhookData struct {
 	Hunt     fsm.HuntID `json:"hunt"`                                 // the hunt's id
 	Team     fsm.TeamID `json:"team"`                                 // the team's id
-	TeamName string     `json:"team_name"`                            // the team's name when the event was sent; empty for a deletion
+	TeamName string     `json:"team_name"`                            // the team's name when the event was sent; empty once it is deleted
 	Test     bool       `json:"test"`                                 // it is a test team
 	Seq      uint32     `json:"seq"`                                  // the event's position in the team's timeline; 0 for a deletion
 	Clue     fsm.ClueID `json:"clue,omitempty"`                       // the clue's id; absent for a general question

@@ -217,7 +217,7 @@ func rewriteAll(ctx context.Context, e engine.Engine, cmds []game.Command) (tota
 			}
 
 			// The act of a named team is its own, so no other team's command records it.
-			if act := cmd.Header().Act; act.Target != "" && result.Records+len(result.Files) == 0 {
+			if act := cmd.Header().Act; act != nil && act.Target != "" && result.Records+len(result.Files) == 0 {
 				return recordEmptyErasure(ctx, e, *act)
 			}
 

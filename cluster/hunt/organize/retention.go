@@ -76,8 +76,8 @@ func (s *Privacy) OverdueHunt() fsm.HuntID {
 	return cmp.Or(teams, trash)
 }
 
-// Maintain applies privacy.retain to the partitions that this node leads. It reads only local replicas,
-// and sends nothing while no team is due. All dates derive from replicated state, so a new leader or
+// Maintain applies privacy.retain and game.VoidedPeriod to the partitions that this node leads. It reads only local
+// replicas, and sends nothing while no team is due. All dates derive from replicated state, so a new leader or
 // the leader of a new partition continues where another has stopped.
 //
 // It expires at most eraseStep teams of each hunt and partition. The next call retries what fails.
@@ -92,7 +92,8 @@ func (s *Privacy) Maintain(ctx context.Context) {
 			scope := expiryScope{r.ID(), ref}
 			var period time.Duration
 			r.View(func(m *partition.Machine) {
-				period = min(game.NewReader(m, scope.hunt).Retain(), engine.LongestConfirmation)
+				hunt := game.NewReader(m, scope.hunt)
+				period = min(cmp.Or(hunt.Retain(), hunt.VoidedPeriod()), engine.LongestConfirmation)
 			})
 			if period == 0 {
 				continue
@@ -131,6 +132,9 @@ func (s *Privacy) scan(ctx context.Context, r engine.Replica, ref fsm.HuntRef, p
 			r.View(func(m *partition.Machine) {
 				scan.overdue = len(game.NewReader(m, ref).DueTeams(late, start, 1)) > 0
 			})
+		}
+		if err == nil && !more {
+			more, err = s.expireVoided(ctx, r, ref, confirmed)
 		}
 		return err
 	})
@@ -185,5 +189,21 @@ func (s *Privacy) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef,
 
 	total, err := rewriteAll(ctx, s.engine, cmds)
 	s.teams.Purge(ctx, ref, total.Files)
+	return len(due) == eraseStep, err
+}
+
+// expireVoided is expire for the events that resets and deletions have voided.
+func (s *Privacy) expireVoided(
+	ctx context.Context, r engine.Replica, ref fsm.HuntRef, now fsm.Time,
+) (more bool, _ error) {
+	var due []fsm.TeamID
+	r.View(func(m *partition.Machine) { due = game.NewReader(m, ref).DueVoided(now, eraseStep) })
+
+	var cmds []game.Command
+	for _, team := range due {
+		to := partition.Envelope{Hunt: ref.ID, Incarnation: ref.Incarnation, Team: team}
+		cmds = append(cmds, &game.ExpireVoided{Envelope: to, Now: now})
+	}
+	_, err := rewriteAll(ctx, s.engine, cmds)
 	return len(due) == eraseStep, err
 }

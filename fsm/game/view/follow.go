@@ -8,8 +8,8 @@ import (
 )
 
 // Cursor is how far a client has followed the events of a range of slots. The client has all events before At. Of the
-// events at that time, or in its Window, it has those up to Team and Seq, in the order of teams and journal positions.
-// A team's deletion has the position 0.
+// events at that time, or in its Window, it has those up to Team and Seq, in the order of teams, their Window.Epoch
+// and journal positions. A team's deletion has the position 0.
 type Cursor struct {
 	At   fsm.Time   `cbor:"1,keyasint,omitempty"`
 	Team fsm.TeamID `cbor:"2,keyasint,omitempty"`
@@ -19,7 +19,7 @@ type Cursor struct {
 	Window Window `cbor:"5,keyasint,omitempty" level:"7"`
 }
 
-// Window is the period that ListEvents has begun to read, and has not finished.
+// Window is the period that ListEvents has begun to read, and has not finished. ListMilestones sets only its Epoch.
 type Window struct {
 	Until fsm.Time `cbor:"1,keyasint,omitempty"` // its end, exclusive
 
@@ -29,10 +29,15 @@ type Window struct {
 	Kept  uint32 `cbor:"3,keyasint,omitempty"`
 }
 
-// Compare returns -1, 0 or 1 as k precedes, equals or follows other. Neither may have a Window. It ignores Rewind, so
-// both cursors must reflect the same rewind, which is the repair of recorded times after a clock was ahead.
+// Compare returns -1, 0 or 1 as k precedes, equals or follows other. Neither may be from ListEvents. It ignores Rewind,
+// so both cursors must reflect the same rewind, which is the repair of recorded times after a clock was ahead.
 func (k Cursor) Compare(other Cursor) int {
-	return cmp.Or(cmp.Compare(k.At, other.At), cmp.Compare(k.Team, other.Team), cmp.Compare(k.Seq, other.Seq))
+	return cmp.Or(
+		cmp.Compare(k.At, other.At),
+		cmp.Compare(k.Team, other.Team),
+		cmp.Compare(k.Window.Epoch, other.Window.Epoch),
+		cmp.Compare(k.Seq, other.Seq),
+	)
 }
 
 // RangeCursor is a position in the events of a range of slots.
@@ -115,7 +120,7 @@ type Milestones struct {
 // Milestone is a record that has a solve, a new inbox item, or a change of its team's result.
 type Milestone struct {
 	Cursor `cbor:"1,keyasint,omitempty"`
-	Name   string     `cbor:"2,keyasint,omitempty"` // of the team; empty for a deletion
+	Name   string     `cbor:"2,keyasint,omitempty"` // of the team; empty if it has been deleted
 	Test   bool       `cbor:"3,keyasint,omitempty"` // it is a test team
 	Clue   fsm.ClueID `cbor:"4,keyasint,omitempty"`
 	// SolvedAt is zero unless it is a new solve; earlier than At after a review or a rejudge.

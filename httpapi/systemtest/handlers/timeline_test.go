@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm"
@@ -98,7 +99,8 @@ func TestTimelineHasEveryChange(t *testing.T) {
 		h.solve("a", "blue")
 		c.want("blue 3 reset 0", "blue 4 submission 10")
 		fresh := h.follow("&team=blue")
-		fresh.want("blue 1 registered 0", "blue 2 updated 0", "blue 3 reset 0", "blue 4 submission 10")
+		fresh.want("blue 1 registered 0", "blue 2 submission 20", "blue 3 adjustment 25", "blue 4 updated 25",
+			"blue 3 reset 0", "blue 4 submission 10")
 		for id := range fresh.ids {
 			if !c.ids[id] {
 				t.Errorf("a later client gets an event under another id, %s", id)
@@ -150,16 +152,29 @@ func TestReaderGetsChangedScoresOfAllTeams(t *testing.T) {
 	})
 }
 
-func TestTimelineOmitsRemovedEvents(t *testing.T) {
+func TestTimelineKeepsVoidedEvents(t *testing.T) {
 	withTimedHunt(t, twoRiddles, func(t *testing.T, h *timedHunt) {
 		c := h.follow("")
 		c.want()
 		h.add("red", "blue")
-		h.solve("a", "red", "blue")
+		h.solve("a", "red")
+		h.play("blue", "/submissions", `{"clue":"a","answer":"y","player":"Ada"}`)
 		h.organize("PATCH", "/teams/red", `{"name":"Foxes"}`)
 		h.organize("POST", "/teams/red/reset", "")
 		h.organize("DELETE", "/teams/blue", "")
-		c.want("blue 0 deleted 0", "red 1 registered 0", "red 2 updated 0", "red 3 reset 0")
+		bodies := c.want("blue 1 registered 0", "blue 2 submission 10", "blue 0 deleted 0",
+			"red 1 registered 0", "red 2 submission 10", "red 3 updated 10", "red 3 reset 0")
+		if strings.Contains(bodies, "Ada") || strings.Contains(bodies, `"y"`) {
+			t.Errorf("the texts of a deleted team remain: %s", bodies)
+		}
+
+		// The events are removed after a week, once the clock has held for an hour.
+		for _, offset := range []string{"170h", "172h"} {
+			h.at(offset)
+			h.cluster.Game().Hooks().Maintain(t.Context())
+			time.Sleep(2 * time.Hour)
+		}
+		h.follow("").want("blue 0 deleted 0", "red 1 registered 0", "red 2 updated 0", "red 3 reset 0")
 
 		h.organize("DELETE", "", "")
 		if a := h.try("GET", "/timeline?page_token="+c.token, ""); a.status != 404 {

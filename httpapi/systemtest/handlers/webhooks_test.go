@@ -93,6 +93,37 @@ func TestWebhookRetriesInOrder(t *testing.T) {
 	}
 }
 
+// A receiver that was down gets the events of teams that have since been reset or deleted.
+func TestWebhookOutlastsResetAndDeletion(t *testing.T) {
+	t.Parallel()
+	s, receiver := newWebhookServer(feature.Latest), hunttest.StartWebhookReceiver(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"h","clues":[{"id":"a","answers":["x"]}]}`)
+	var hook rest.Webhook
+	s.must(t, &hook, "POST", "/v1/hunts/h/webhooks", apitest.Organizer, `{"url":"`+receiver.URL+`"}`)
+	for _, team := range []string{"blue", "red"} {
+		token := s.team(t, "h", team)
+		s.must(t, nil, "POST", "/v1/hunts/h/teams/"+team+"/submissions", token, `{"clue":"a","answer":"x"}`)
+	}
+	s.must(t, nil, "POST", "/v1/hunts/h/teams/red/reset", apitest.Organizer, "")
+	s.must(t, nil, "DELETE", "/v1/hunts/h/teams/blue", apitest.Organizer, "")
+
+	receiver.Accept(t, hook.Secret)
+	s.cluster.Game().Hooks().Maintain(t.Context())
+	bodies, repeats := receiver.Await(t, 2)
+
+	var got []string
+	for _, body := range bodies {
+		var e rest.WebhookEvent
+		if err := json.Unmarshal([]byte(body), &e); err != nil {
+			t.Fatalf("%v: %s", err, body)
+		}
+		got = append(got, fmt.Sprintf("%s %s %q", e.Type, e.Data.Team, e.Data.TeamName))
+	}
+	if want := []string{`clue.solved blue ""`, `clue.solved red "Team red"`}; !slices.Equal(got, want) || repeats != 0 {
+		t.Errorf("got %q and %d repeats, want %q", got, repeats, want)
+	}
+}
+
 // TestWebhookBacklog reads several pages, in which all solves have the same time.
 func TestWebhookBacklog(t *testing.T) {
 	t.Parallel()
