@@ -217,6 +217,9 @@ func goldenCommands() []Command {
 			ID: "w1", Stop: true,
 			Hunts: []catalog.HuntProgress{{Hunt: 9, Cursors: []byte("cursors"), Finished: true, Woken: 5}},
 		},
+		&catalog.SwapDivisionLock{
+			Hunt: 1, From: catalog.DivisionLock{Holder: 3, Since: now}, To: catalog.DivisionLock{Holder: 5, Since: now},
+		},
 	}
 }
 

@@ -123,6 +123,9 @@ func inEffect(s *State, c Command) bool {
 	case *catalog.AdvanceHunt:
 		h, _ := s.Hunt(c.Hunt.ID)
 		return h.Version > c.Past && c.Suspend == (h.Recovered == h.Version)
+	case *catalog.SwapDivisionLock:
+		h, _ := s.HuntByIncarnation(c.Hunt)
+		return h.DivisionLock == c.To
 	case *catalog.SpreadHunt:
 		return !s.Layout(fsm.HuntRef{Incarnation: c.Hunt}).Small
 	case *table.PublishSplit:
@@ -248,7 +251,10 @@ func (r *random) accessCommand(s *State) Command {
 func (r *random) huntCommand(s *State) Command {
 	h, _ := s.Hunt(r.hunt())
 	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
-	switch r.n(8) {
+	switch r.n(9) {
+	case 8:
+		lock := catalog.DivisionLock{Holder: uint64(r.n(3))}
+		return &catalog.SwapDivisionLock{Hunt: h.Incarnation, From: h.DivisionLock, To: lock}
 	case 0:
 		return &catalog.SetBudget{Hunt: ref, Bytes: catalog.MinBudget * int64(r.n(4)), AtLeast: r.often(2)}
 	case 1:

@@ -22,6 +22,8 @@ var gated = map[string][]string{
 	"a combined change of a hunt":      {"catalog.ChangeHunt"},
 	"replacing a decision":             {"game.Decide.Replaces"},
 
+	"reserving the name of a division": {"catalog.SwapDivisionLock", "catalog.Hunt.DivisionLock"},
+
 	"dismissing a former destination of backups": {"table.ForgetBackupDestinations"},
 
 	"a hunt's timeline":      {"view.ListEvents", "view.Cursor.Window", "game.storedState.RewrittenAt"},

@@ -4,6 +4,7 @@ import (
 	"cairn/fsm/game/internal/index"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
+	"cairn/fsm/ordered"
 )
 
 func (r Reader) ScanBoard(q view.ScanBoard) (view.BoardScan, error) {
@@ -37,7 +38,35 @@ func (r Reader) GetBoard(q view.GetBoard) ([]view.Page, error) {
 	if q.Unlisted {
 		pages = append(pages, r.page(true, q.Division, q.After, q.Limit))
 	}
+	if r.hunt != nil && q.Count != 0 {
+		pages[0].Sizes = r.hunt.countDivisions(q.Count)
+	}
 	return pages, nil
+}
+
+func (h *hunt) countDivisions(count view.DivisionCount) (sizes []view.DivisionSize) {
+	teams := ordered.NewMap[string, int]()
+	add := func(division string, n int) {
+		before, _ := teams.Get(division)
+		teams.Set(division, before+n)
+	}
+
+	if count == view.CountRows {
+		h.Boards.EachDivision(add)
+		h.Unlisted.EachDivision(add)
+	} else {
+		for t := range h.AllTeams() {
+			if t.Division != "" {
+				add(t.Division, 1)
+			}
+		}
+	}
+
+	teams.Scan(func(name string, n int) bool {
+		sizes = append(sizes, view.DivisionSize{Name: name, Teams: n})
+		return true
+	})
+	return sizes
 }
 
 func (r Reader) page(unlisted bool, division string, after *view.Place, limit int) view.Page {

@@ -33,7 +33,11 @@ func (s *Service) Patch(ctx context.Context, session *access.Session, patch game
 	}
 
 	if patch.Division != nil {
-		s.spellNewDivision(ctx, session, patch.Division)
+		release, err := s.spellDivisions(ctx, session, patch.Division)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
 	}
 
 	patch.Envelope = session.Envelope("", "team.update", describePatch(&patch))

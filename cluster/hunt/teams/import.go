@@ -70,7 +70,13 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 	for i, t := range teams {
 		divisions[i] = &t.cmd.Division
 	}
-	im.service.spellDivisions(ctx, im.session, divisions...)
+	release, err := im.service.spellDivisions(ctx, im.session, divisions...)
+	if err != nil {
+		for _, t := range teams {
+			t.Err = err
+		}
+		return
+	}
 
 	act := im.session.BulkAct("import.teams", "")
 	cmds := make([]*partition.Command, len(teams))
@@ -78,10 +84,12 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 		t.cmd.Act = act
 		cmds[i] = call.Encode(admission.Bulk, t.cmd)
 	}
+	results := im.service.engine.ProposeAll(ctx, cmds)
+	release()
 
 	var reads engine.Group
 	reads.SetLimit(maxImportReads)
-	for i, res := range im.service.engine.ProposeAll(ctx, cmds) {
+	for i, res := range results {
 		t := teams[i]
 		created, err := call.Result[view.Team](&res)
 		switch {

@@ -151,7 +151,12 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 		return nil, invalid
 	}
 
-	s.spellDivisions(ctx, session, &r.Division)
+	release, err := s.spellDivisions(ctx, session, &r.Division)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+
 	cmd := s.createCommand(session.Ref(), by, r.Key, r.Key, r.NewTeam)
 	if by == byOrganizer {
 		warnings := warnOwnClock(session.Hunt(), r.Kind, r.StartsAt, r.TimeLimit)

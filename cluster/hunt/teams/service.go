@@ -7,6 +7,7 @@ package teams
 
 import (
 	"log/slog"
+	"sync"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
@@ -30,6 +31,7 @@ type Service struct {
 	teamCounts     *aggregate.Shared[struct{}, teamCount]
 	wrongCodes     *admission.RateLimiter // see maxWrongCodes
 	wrongLongCodes *admission.RateLimiter // see maxWrongLongCodes
+	divisionQueues sync.Map               // see queueForDivisions
 }
 
 // New returns the service of a node.

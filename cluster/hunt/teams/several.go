@@ -29,10 +29,7 @@ func CheckNew(doc *document.Document, list []NewTeam) error {
 	}
 
 	compiled := doc.Compile(rules.Open)
-	var declared input.Divisions
-	for i := range doc.Divisions {
-		declared.Add(doc.Divisions[i].ID)
-	}
+	declared := declaredDivisions(doc)
 
 	named := map[fsm.TeamID]bool{}
 	for i := range list {
@@ -88,7 +85,6 @@ func (s *Service) CheckPatches(ctx context.Context, session *access.Session, pat
 		return err
 	}
 
-	var divisions []*string
 	named := map[fsm.TeamID]bool{}
 	for i := range patches {
 		p := &patches[i]
@@ -99,11 +95,12 @@ func (s *Service) CheckPatches(ctx context.Context, session *access.Session, pat
 			return input.Invalid("update_teams", "%s is listed twice", p.Team)
 		}
 		named[p.Team] = true
-		if p.Division != nil {
-			divisions = append(divisions, p.Division)
-		}
 	}
-	s.spellDivisions(ctx, session, divisions...)
+	release, err := s.spellDivisions(ctx, session, divisionsOf(patches)...)
+	if err != nil {
+		return err
+	}
+	release() // PatchChecked spells them again
 
 	plans := make([]game.PreviewTeam, len(patches))
 	for i := range patches {
@@ -136,6 +133,12 @@ func (s *Service) PatchChecked(
 		return err
 	}
 
+	release, err := s.spellDivisions(ctx, session, divisionsOf(patches)...)
+	if err != nil {
+		return err
+	}
+	defer release()
+
 	var group engine.Group
 	group.SetLimit(maxShifts)
 	for _, p := range patches {
@@ -146,6 +149,15 @@ func (s *Service) PatchChecked(
 		})
 	}
 	return group.Wait(ctx)
+}
+
+func divisionsOf(patches []game.PatchTeam) (names []*string) {
+	for i := range patches {
+		if name := patches[i].Division; name != nil {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // CheckResets returns NotFound unless all of the teams exist. It needs permission.Organize.

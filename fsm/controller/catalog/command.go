@@ -18,8 +18,8 @@ var Commands = []command.Command{
 	&CreateHunt{}, &PutHunt{}, &SetHuntState{}, &EditPauses{}, &SetFreeze{}, &ChangeHunt{},
 	&TrashHunt{}, &DeleteHunt{}, &ForgetDeleted{},
 
-	// What the nodes record about a hunt: layout.go and storage.go.
-	&SpreadHunt{}, &RecordStorage{},
+	// What the nodes record about a hunt: layout.go, storage.go and divisionlock.go.
+	&SpreadHunt{}, &RecordStorage{}, &SwapDivisionLock{},
 
 	// Repairs: restorehunt.go, recovery.go, rewind.go and slowclock.go.
 	&RestoreHunt{}, &AdvanceHunt{}, &RewindHunt{}, &SuspendPeriods{}, &RestartPeriods{},

@@ -83,6 +83,8 @@ type Hunt struct {
 	GraceEnded bool     `cbor:"171,keyasint,omitempty" level:"7"`
 	// Closed is when a hunt that was imported as closed had been closed. It is 0 once the hunt gets another state.
 	Closed fsm.Time `cbor:"172,keyasint,omitempty" level:"7"`
+
+	DivisionLock DivisionLock `cbor:"173,keyasint,omitempty" level:"7"`
 }
 
 // Tenant returns the name of the hunt's tenant: the group of hunts that have one share of a node's capacity between

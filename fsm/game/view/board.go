@@ -128,6 +128,8 @@ type Page struct {
 	// Divisions names the divisions of the partition's teams that have a row, listed or not: the first MaxDivisions in
 	// sorted order.
 	Divisions []string `cbor:"7,keyasint,omitempty"`
+	// Sizes has all divisions of the teams that GetBoard.Count selects, sorted by name.
+	Sizes []DivisionSize `cbor:"8,keyasint,omitempty"`
 }
 
 // MaxDivisions limits the names in Page.Divisions.
@@ -220,6 +222,24 @@ type GetBoard struct {
 	After    *Place `cbor:"2,keyasint,omitempty"` // nil for the top
 	Limit    int    `cbor:"3,keyasint,omitempty"`
 	Unlisted bool   `cbor:"4,keyasint,omitempty"`
+
+	Count DivisionCount `cbor:"5,keyasint,omitempty"` // sets Sizes of the first page
+}
+
+// DivisionCount selects the teams that Page.Sizes counts. The zero value counts none.
+type DivisionCount uint8
+
+const (
+	// CountRows counts the teams that have a row, listed or not. It visits every division.
+	CountRows DivisionCount = iota + 1
+	// CountTeams counts all teams, and visits each.
+	CountTeams
+)
+
+// DivisionSize is a number of teams in a division.
+type DivisionSize struct {
+	Name  string `cbor:"1,keyasint,omitempty"`
+	Teams int    `cbor:"2,keyasint,omitempty"`
 }
 
 func (GetBoard) Number() Number[[]Page] { return 11 }

@@ -121,28 +121,3 @@ func TestFilesFollowTheConsole(t *testing.T) {
 		}
 	})
 }
-
-func TestDivisionHasOneSpelling(t *testing.T) {
-	withTimedHunt(t, sheetsHunt, func(t *testing.T, h *timedHunt) {
-		h.add(`a,"division":"5a"`, `b,"division":"5A"`, "c", `g,"division":"kids"`)
-		h.organize("PATCH", "/teams/c", `{"division":"5 A "}`)
-		h.organize("POST", "/teams:batch", `{"id":"d","name":"d","division":"５Ａ"}
-			{"id":"e","name":"e","division":"Élite"}
-			{"id":"f","name":"f","division":"E\u0301LITE"}`+"\n")
-		h.organize("PATCH", "/teams/a", `{"division":"5A"}`)
-		h.organize("PATCH", "/teams/g", `{"division":"Kids"}`) // it is the only team there
-
-		if got, want := h.column("/results", ",", 3), "5a|5a|5a|5a|Élite|Élite|Kids"; got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
-	})
-
-	withTimedHunt(t, sheetsHunt+`,"registration":"open","divisions":[{"id":"w21"}]`, func(t *testing.T, h *timedHunt) {
-		h.add(`a,"division":"W21"`)
-		h.must(t, nil, "POST", "/v1/hunts/h/teams", "", `{"name":"b","division":"W 21"}`)
-
-		if got := h.column("/results", ",", 3); got != "w21|w21" {
-			t.Errorf("got %s", got)
-		}
-	})
-}

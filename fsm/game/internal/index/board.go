@@ -66,6 +66,14 @@ func (b *boards) of(division string) board {
 	return d
 }
 
+// EachDivision calls f for each division that has rows, with their number.
+func (b *boards) EachDivision(f func(name string, rows int)) {
+	b.Divisions.Scan(func(name string, division board) bool {
+		f(name, division.Len())
+		return true
+	})
+}
+
 // names returns the names of the first MaxDivisions divisions that have rows, in sorted order.
 func (b *boards) names() (names []string) {
 	b.Divisions.Scan(func(name string, _ board) bool {
