@@ -99,28 +99,6 @@ func TestOptionsMustBeAChoice(t *testing.T) {
 	})
 }
 
-func TestMarkupThatIsTheSubjectStays(t *testing.T) {
-	const header = "Question,Option A,Option B,Answer\n"
-	checkLastRows(t, Options{}, map[string]string{
-		header + "Bold?,<b>word</b>,<i>word</i>,A":      "choice: Bold? [<b>word</b>/<i>word</i>] = <b>word</b>",
-		header + "<p>Bold?</p>,<b>word</b>,word,A":      "choice: Bold? [<b>word</b>/word] = <b>word</b>",
-		header + "Big?,<h1>x</h1>,<p>y</p>,A":           "choice: Big? [<h1>x</h1>/<p>y</p>] = <h1>x</h1> !unclear",
-		header + "<p>Fish?</p>,<p>Cod</p>,<p>Cow</p>,A": "choice: Fish? [Cod/Cow] = Cod",
-
-		"Question,Options,Answer\nBold?,<b>x</b>|<i>x</i>,A": "choice: Bold? [<b>x</b>/<i>x</i>] = <b>x</b>",
-	})
-}
-
-func TestTagThatIsAWordOfTheTaskStays(t *testing.T) {
-	const header = "Question,Answer\n"
-	checkLastRows(t, Options{}, map[string]string{
-		header + "What does <br> do?,break":                "What does <br> do? = break !unclear",
-		header + "<p>Sky?</p>,blue\nWhat is <b>?,bold":     "What is <b>? = bold !unclear",
-		header + "Look up. <br> Which color is it?,blue":   "Look up.  /  Which color is it? = blue",
-		header + "<p>Is it <b> red </b> or blue?</p>,blue": "Is it  red  or blue? = blue",
-	})
-}
-
 func TestMissingValuesAreMarked(t *testing.T) {
 	want := map[string]string{
 		"Question,A,B,Answer\nFish?,Cod,#REF!,A": "choice: Fish? [Cod/#REF!] = Cod !unclear",

@@ -327,27 +327,6 @@ func TestCellsAreTakenAsTyped(t *testing.T) {
 	}
 }
 
-func TestHTMLInCells(t *testing.T) {
-	for _, tt := range []struct{ table, task, accepted, review string }{
-		{table: "Q\tA\n<b>Who</b> won?\t<a href=/ada>Ada</a>\nWho lost?\tBo", task: "Who won?", accepted: "Ada Bo"},
-		{table: "Question,Answer\nWho wrote &quot;Up&quot;?,O&#039;Hara", task: `Who wrote "Up"?`, accepted: "O'Hara"},
-		{table: "Q,A\nIs a<b or c>2*3*4?<br>Say,x<sup>2</sup>", task: "Is a<b or c>2*3*4?\nSay", accepted: "x^2"},
-		{
-			table: "Question,Answer\nWho is <img src='a.png'>,Ada",
-			task:  "Who is [a.png]", accepted: "Ada", review: document.ReviewUnclear,
-		},
-
-		// The tags are what is asked.
-		{table: "Question,Answer\nBold in HTML?,<b>x</b>", task: "Bold in HTML?", accepted: "<b>x</b>"},
-		{table: "Question,Answer\nA new line?,<br>", task: "A new line?", accepted: "<br>"},
-	} {
-		r := mustRead(t, tt.table)
-		if row := r.Rows[0]; row.Task != tt.task || accepted(r) != tt.accepted || row.Review != tt.review {
-			t.Errorf("%q: got %+v", tt.table, row)
-		}
-	}
-}
-
 func TestTimeLimits(t *testing.T) {
 	const table = "Question,Answer,Points,Time limit (sec)\nq,x,100,20"
 	want := rules.TimeDecay{After: 5 * time.Second, Over: 20 * time.Second, To: 50}

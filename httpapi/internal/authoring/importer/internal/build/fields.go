@@ -17,6 +17,8 @@ type FieldSet struct {
 	Cells  map[schema.Meaning][]*decode.Node
 	Unsure []*decode.Node // not imported, because they may or may not be answers
 
+	Formatted map[string]string // the Markdown of the cells that were HTML, by their texts
+
 	Guessed  bool // the task or the answer may be in another column
 	AsTyped  bool // texts are plain, not Markdown or HTML
 	FromZero bool // the first option has the number 0
@@ -52,6 +54,9 @@ func (r FieldSet) each(meaning schema.Meaning, separators ...string) (values []s
 
 // markdown returns a cell's text as Markdown.
 func (r FieldSet) markdown(text string) string {
+	if formatted, wasHTML := r.Formatted[strings.TrimSpace(text)]; wasHTML {
+		return formatted
+	}
 	if r.AsTyped {
 		return layoutLines(Escape(text))
 	}

@@ -71,7 +71,24 @@ func MarkdownLink(text, target string) string {
 	return "[" + Escape(decode.OneLine(text)) + "](" + unsafeInLink.Replace(strings.TrimSpace(target)) + ")"
 }
 
-// Markdown converts a description that is either HTML or plain text.
+// FromText converts a description whose format has only plain text.
+func (b *Builder) FromText(item decode.ItemName, s string) string {
+	if htmlTag.MatchString(s) {
+		b.Notes.Add(item, "what looks like HTML was kept as it is typed")
+	}
+	return layoutLines(Escape(s))
+}
+
+// FromText is Builder.FromText for a text of the clue. It marks the clue if a program may have written the text as
+// HTML all the same.
+func (c *Clue) FromText(s string) string {
+	if htmlTag.MatchString(s) {
+		c.Lost("what looks like HTML was kept as it is typed")
+	}
+	return layoutLines(Escape(s))
+}
+
+// Markdown converts a description whose format has HTML, but which may also be plain text with line breaks.
 func (b *Builder) Markdown(item decode.ItemName, s string) string {
 	if htmlTag.MatchString(s) {
 		return b.FromHTML(item, s)

@@ -20,7 +20,7 @@ func (b gpxReader) read(root *decode.Node) {
 	about := cmp.Or(root.Get("metadata"), root)
 	about.Ignore("bounds")
 	b.Doc.Title = about.Str("name")
-	b.Doc.Description = b.LinkFiles(decode.WholeSource, "", b.Markdown(decode.WholeSource, about.Str("desc")))
+	b.Doc.Description = b.LinkFiles(decode.WholeSource, "", b.FromText(decode.WholeSource, about.Str("desc")))
 
 	// Planners list a route's points as waypoints too, and only those have descriptions.
 	identity := func(n *decode.Node) [3]string { return [3]string{n.Str("name"), n.Str("lat"), n.Str("lon")} }
@@ -45,7 +45,7 @@ func (b gpxReader) read(root *decode.Node) {
 		route.Item = decode.Named(title)
 		round := b.NewRound(title)
 		round.Open = 1
-		round.Description = b.LinkFiles(route.Item, "", b.Markdown(route.Item, route.Str("desc")))
+		round.Description = b.LinkFiles(route.Item, "", b.FromText(route.Item, route.Str("desc")))
 
 		points := route.All("rtept")
 		for j, point := range points {
@@ -113,7 +113,7 @@ func (b gpxReader) waypoint(n *decode.Node, round string, fallback decode.ItemNa
 		b.geocache(c, cache)
 	}
 	if c.Prompt == "" {
-		c.Prompt = build.Paragraphs(b.Markdown(c.Item, n.Str("desc")), b.Markdown(c.Item, n.Str("cmt")))
+		c.Prompt = build.Paragraphs(c.FromText(n.Str("desc")), c.FromText(n.Str("cmt")))
 	}
 	if strings.HasPrefix(n.Peek("type").Str(), "Waypoint|") {
 		c.Lost("is an additional waypoint of a geocache, and its position is shown to teams; check that it should be")
@@ -140,12 +140,12 @@ func (b gpxReader) geocache(c *build.Clue, cache *decode.Node) {
 		if strings.EqualFold(text.Str("html"), "true") {
 			c.Prompt = build.Paragraphs(c.Prompt, b.FromHTML(c.Item, text.Text))
 		} else {
-			c.Prompt = build.Paragraphs(c.Prompt, b.Markdown(c.Item, text.Text))
+			c.Prompt = build.Paragraphs(c.Prompt, c.FromText(text.Text))
 		}
 	}
 
 	cache.Get("encoded_hints").Ignore("html")
-	c.AddHint("", b.Markdown(c.Item, cache.Str("encoded_hints")), 0) // plain text, despite its name
+	c.AddHint("", c.FromText(cache.Str("encoded_hints")), 0) // plain text, despite its name
 
 	tags := []struct{ prefix, field string }{
 		{"", "type"}, {"", "container"}, {"difficulty ", "difficulty"}, {"terrain ", "terrain"},

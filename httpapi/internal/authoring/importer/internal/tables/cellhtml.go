@@ -11,9 +11,9 @@ import (
 	"cairn/httpapi/internal/authoring/importer/schema"
 )
 
-// Programs for quizzes and flash cards export their texts as HTML, and only Anki says so. People type "a<b" and ask
-// "What does <b> do?" in the same formats. So cells are not given to a parser of HTML, which would take any "<" before
-// a letter for a tag. Only well-formed tags of the elements that format a text are removed.
+// Cells are plain text, unless their file declares HTML as Anki does. Other programs for quizzes export HTML without
+// saying so, but people ask "What does <b>x</b> show?" in the same formats. Such cells therefore stay as they are
+// typed, and their rows are marked.
 
 const (
 	textElements = `(?:a|b|i|u|s|em|strong|span|font|sub|sup|code|pre|p|div|br|hr|img|center|blockquote|` +
@@ -33,83 +33,49 @@ var (
 	// aboutHTML matches a text whose tags may be its subject, but not a link to index.html.
 	aboutHTML = lazyregexp.New(`(?i)(?:^|[^./\w])(?:html|xml|css)\d?\b|\b(?:tags?|elements?|balises?) +<|> *-?tag`)
 
-	// tagAsWord matches a tag that stands in a sentence as a word does, as in "What does <br> do?"
-	tagAsWord = lazyregexp.New(`(?i)(?:^|[\pL\pN,] |["'“„‘«(\x60])</?` + textElements + ` ?/?>` +
-		`(?:$|[ ?,.:"'“”’»)\x60])`)
-
 	elementName = lazyregexp.New(`\w+`)
 )
 
-// hasHTML reports whether a program has written the cells as HTML. In a quiz on HTML, the tags are what is asked.
-func (t *Table) hasHTML() (found bool) {
-	for _, r := range t.Rows {
-		for _, cell := range r.Cells {
-			found = found || (strings.ContainsAny(cell, "<&") && WrittenByProgram.MatchString(cell))
-		}
-	}
-	return found && !slices.ContainsFunc(t.Rows, func(r Row) bool {
-		return slices.ContainsFunc(r.Cells, aboutHTML.MatchString)
-	})
+// mayBeHTML reports whether a program may have written some cells as HTML. In a question on HTML, the tags are what is
+// asked.
+func mayBeHTML(cells []string) bool {
+	hasMarkup := func(cell string) bool { return strings.ContainsAny(cell, "<&") && WrittenByProgram.MatchString(cell) }
+	return slices.ContainsFunc(cells, hasMarkup) && !slices.ContainsFunc(cells, aboutHTML.MatchString)
 }
 
-// removeHTML replaces each cell with its text.
+// removeHTML replaces each cell with its text, in a table that declares HTML.
 func (t *Table) removeHTML() {
 	for n, r := range t.Rows {
-		markup := slices.Clone(r.Cells)
-		for i, cell := range markup {
-			// Undeclared, a cell such as "<br>" is more likely an option than an empty text.
-			switch text := textOfHTML(cell); {
-			case text == cell, !t.declaresHTML && !decode.IsFilled(text):
-			case !t.declaresHTML && namesTags(cell):
-				t.Rows[n].mayBeHTML = true
-			default:
-				r.Cells[i], t.Rows[n].markup = text, markup
-			}
+		t.Rows[n].markup = slices.Clone(r.Cells)
+		for i, cell := range r.Cells {
+			r.Cells[i] = textOfHTML(cell)
 		}
 	}
 }
 
-// namesTags reports whether the only HTML of a cell is tags that may be its subject.
-func namesTags(cell string) bool {
-	return !tagOrEntity.MatchString(tagAsWord.ReplaceAllString(cell, " "))
-}
-
-// restoreMarkup gives answers and options their HTML back where that is what a question is about. That is certain if
-// they differ in nothing else, and likely if no task has any HTML, because a program writes all cells alike.
-func (d *Layout) restoreMarkup(b *build.Builder, t *Table) {
-	hadHTML := func(r Row, columns []int) bool {
-		return r.markup != nil && !slices.Equal(r.Pick(columns), Row{Cells: r.markup}.Pick(columns))
-	}
-	tasks, answers := d.With(schema.Prompt), d.With(schema.Option, schema.WrongOption, schema.Answer)
-	byProgram := t.declaresHTML || slices.ContainsFunc(d.Rows, func(r Row) bool { return hadHTML(r, tasks) })
-
-	options := answers
-	if d.Has(schema.Option) {
-		options = d.With(schema.Option, schema.WrongOption)
-	}
-	mergesOptions := func(r Row) bool {
-		written := build.SplitOptions(Row{Cells: r.markup}.Pick(options))
-		var texts []string
-		for _, option := range written {
-			texts = append(texts, strings.TrimSpace(textOfHTML(option)))
+// readHTML converts the HTML of a row's task, hints and solution, if its table declares HTML. Otherwise it reports
+// whether the row needs a review for what looks like HTML in the given columns.
+func (d *Layout) readHTML(b *build.Builder, r Row, columns []int, fields *build.FieldSet) (needsReview bool) {
+	if r.markup == nil {
+		if needsReview = mayBeHTML(r.Pick(columns)); needsReview {
+			b.Notes.Add(decode.WholeSource, "what looks like HTML was kept as it is typed; if it is formatting, "+
+				"import a CSV file whose first line is #html:true")
 		}
-		return Content{Cells: texts}.Distinct() < Content{Cells: written}.Distinct()
+		return needsReview
 	}
 
-	for n, r := range d.Rows {
-		if hadHTML(r, answers) {
-			areMerged := mergesOptions(r)
-			d.Rows[n].mayBeHTML = r.mayBeHTML || (!areMerged && !byProgram)
-			for _, i := range answers {
-				if i < len(r.Cells) && (areMerged || !byProgram) {
-					r.Cells[i] = r.markup[i]
-				}
-			}
-		}
-		if r.markup != nil && !slices.Equal(r.Cells, r.markup) {
-			b.Notes.Add(decode.WholeSource, "the HTML in cells became plain text, without its pictures and links")
+	fields.Formatted = map[string]string{}
+	formatted := d.With(schema.Prompt, schema.Hint, schema.Solution)
+	for _, i := range columns {
+		switch {
+		case i >= min(len(r.Cells), len(r.markup)) || !strings.Contains(r.markup[i], "<"):
+		case slices.Contains(formatted, i):
+			fields.Formatted[strings.TrimSpace(r.Cells[i])] = b.FromHTML(r.Item, r.markup[i])
+		default:
+			b.Notes.Add(decode.WholeSource, "the HTML in answers, options and titles became plain text")
 		}
 	}
+	return false
 }
 
 // textOfHTML returns the text and the line breaks of HTML. A picture leaves its file's name, so that it is missed.

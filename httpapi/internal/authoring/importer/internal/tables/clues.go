@@ -17,7 +17,7 @@ import (
 
 // Convert adds a clue for each row.
 func Convert(b *build.Builder, t *Table) error {
-	if t.declaresHTML || t.hasHTML() {
+	if t.declaresHTML {
 		t.removeHTML()
 	}
 
@@ -35,7 +35,6 @@ func Convert(b *build.Builder, t *Table) error {
 		d.AddQuestion(schema.AskColumns)
 		return nil
 	}
-	d.restoreMarkup(b, t)
 	d.clarifyDecimals()
 	return addRows(b, d)
 }
@@ -138,7 +137,8 @@ func addRows(b *build.Builder, d *Layout) error {
 		review := readFormatting(b, d, i, &fields)
 		lists := r.Pick(d.With(schema.Answer, schema.Hint, schema.Tags))
 		hasJSON := slices.ContainsFunc(lists, StartsWithJSON.MatchString)
-		if hasJSON || r.mayBeHTML || schema.Asks(&d.Preview) { // a program may use the provisional result
+		hasHTML := d.readHTML(b, r, relevant, &fields)
+		if hasJSON || hasHTML || schema.Asks(&d.Preview) { // a program may use the provisional result
 			review = document.ReviewUnclear
 		}
 		if d.KeepsBack(r) {

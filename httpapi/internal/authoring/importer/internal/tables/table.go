@@ -47,8 +47,7 @@ type Row struct {
 	Line  int             // its number in the source, from 1
 	Cells []string
 
-	markup    []string // the cells before their HTML was removed, if they had any
-	mayBeHTML bool     // they still have HTML, although a program may have written it
+	markup []string // the cells before their HTML was removed, if the table declares HTML
 
 	sheet workbook.Row    // the same row with its formatting, if it is from a workbook
 	Doubt message.Message // what the organizer should check because of that formatting
