@@ -123,6 +123,9 @@ type outcome struct {
 // leaves a record.
 func (o outcome) isRecorded() bool { return o.Code == "" || o.Code == "not_there" }
 
+// isRight reports whether a guess has solved its clue, or a part of it.
+func (o outcome) isRight() bool { return o.Verdict == "correct" || o.Verdict == "partial" }
+
 // request returns the path of an action below that of its team, and its body without an upload.
 func (a action) request() (path string, body object) {
 	switch a.kind {

@@ -9,7 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/hunttest/randomhunt"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/httpapi/internal/apitest"
@@ -19,7 +22,8 @@ import (
 const adminToken = apitest.Admin
 
 // TestRejudge checks that play under a wrong document, a correction and a rejudge with revoke give the result of the
-// same guesses under the right document.
+// same guesses under the right document. Two things stay as they were recorded: a guess whose position the wrong
+// document did not store earns no new solve that needs one, and a team that has started its own clock keeps that start.
 func TestRejudge(t *testing.T) {
 	required := []string{"a solve is added", "a solve is revoked", "a place changes"}
 	eachSeed(t, 12, required, func(tr *trial) {
@@ -59,16 +63,130 @@ func checkRejudge(tr *trial, reference *world, right object, teams []rest.NewTea
 			guesses = append(guesses, a)
 		}
 	}
+	compareRejudge(w, wrong, right, teams, guesses)
+}
+
+// TestRejudgeKeepsWhatWasRecorded has the cases of the two exceptions in TestRejudge, which few seeds meet.
+func TestRejudgeKeepsWhatWasRecorded(t *testing.T) {
+	gate := func(answer any) []any {
+		place := object{"lat": 50, "lon": 8, "required_within_m": 60}
+		return []any{object{"id": "gate", "points": 10, "location": place, "answers": []any{answer}}}
+	}
+	code := object{"kind": "code", "value": "iron-gate-7f3k9"}
+	byCode := gate(code)
+	clock := object{"limit": "15m", "late_penalty": object{"per": "1m", "points": 1}}
+
+	for _, c := range []struct {
+		situation    string
+		wrong, right object
+		score        int64
+	}{
+		{
+			situation: lacksPosition,
+			wrong:     object{"id": "walk", "clues": gate("iron")},
+			right:     object{"id": "walk", "clues": byCode},
+			score:     0,
+		},
+		{ // a solve is not revoked for its lack of a position
+			situation: "the leaderboards are compared",
+			wrong:     object{"id": "walk", "clues": []any{object{"id": "gate", "points": 10, "answers": []any{code}}}},
+			right:     object{"id": "walk", "clues": byCode},
+			score:     10,
+		},
+		{ // without starts_at, teams start their own clocks by default; from the year 2020, they would be late
+			situation: keepsStart,
+			wrong:     object{"id": "walk", "clues": byCode, "clock": clock},
+			right:     object{"id": "walk", "clues": byCode, "clock": clock, "starts_at": "2020-01-01T00:00:00Z"},
+			score:     10,
+		},
+	} {
+		eachSeed(t, 1, []string{c.situation}, func(tr *trial) {
+			teams := []rest.NewTeam{{ID: "red", Name: "red"}}
+			w := tr.newWorld("wrong", c.wrong)
+			w.register(teams)
+			scan := action{at: w.nextTime(), team: "red", kind: "guess"}
+			scan.guess.Answer, scan.guess.Position = "iron-gate-7f3k9", &input.Position{Lat: 50, Lon: 8, AccuracyM: 5}
+			w.act(scan)
+
+			compareRejudge(w, c.wrong, c.right, teams, []action{scan})
+			tr.requireEqual("the score", w.result().row("red").Score, c.score)
+		})
+	}
+}
+
+// The situations of TestRejudge's two exceptions.
+const (
+	lacksPosition = "a guess cannot count without its position"
+	keepsStart    = "a team keeps its own start"
+)
+
+// storesPosition reports whether a hunt stores the position of a guess. It does so only where it uses the position,
+// and for all scans if some clue takes its code only near its place.
+func storesPosition(d *document.Document, a action) bool {
+	isScan := a.guess.Clue == ""
+	isSameScan := func(g randomhunt.Guess) bool { return g.Clue == "" && g.Answer == a.guess.Answer }
+	return slices.ContainsFunc(d.Clues, func(c document.Clue) bool {
+		if !isScan {
+			return c.ID == a.guess.Clue && c.UsesPosition()
+		}
+		scansAtPlace := c.Location != nil && c.Location.RequiredWithinM != 0 && c.HasKind(answer.Code)
+		return scansAtPlace || (c.UsesPosition() && slices.ContainsFunc(randomhunt.Guesses(d, &c, a.team), isSameScan))
+	})
+}
+
+// withOwnStarts returns the teams with the starts that they have made in this world.
+func (w *world) withOwnStarts(teams []rest.NewTeam) []rest.NewTeam {
+	teams = slices.Clone(teams)
+	for i := range teams {
+		teams[i].StartsAt = read[rest.Team](w, teamPath(teams[i].ID)).StartsAt
+	}
+	return teams
+}
+
+// compareRejudge corrects a world that has had the guesses under the wrong document, and compares it with their play
+// under the right document.
+func compareRejudge(w *world, wrong, right object, teams []rest.NewTeam, guesses []action) {
+	tr, played := w.trial, w.document
 	end := w.now + 1_000_000
+
+	// A guess whose position was not stored keeps its solve, but earns no new solve that needs a position. It is
+	// therefore sent again without its position.
+	withoutPosition := map[fsm.Time]bool{}
+	needsLostPosition := func(a action, in *world) bool {
+		told, due := w.outcomes[a.at], in.outcomes[a.at]
+		isGain := due.isRight() && (!told.isRight() || told.Clue != due.Clue)
+		return isGain && in.document.Clue(due.Clue).UsesPosition() && !storesPosition(played, a)
+	}
 
 	// A rejected guess leaves nothing to judge again. Leaving a guess out may get later guesses rejected, in
 	// either world.
-	playAgain := func(name string, hunt object) (w *world, complete bool) {
-		w = tr.newWorld(name, hunt)
-		w.register(teams)
-		before := len(guesses)
-		guesses = slices.DeleteFunc(guesses, func(a action) bool { return !w.act(a).isRecorded() })
-		return w, len(guesses) == before
+	started := w.withOwnStarts(teams)
+	playAgain := func(name string, hunt object) (again *world, complete bool) {
+		again = tr.newWorld(name, hunt)
+		if played.Clock.TeamStart && !again.document.Clock.TeamStart {
+			tr.count(keepsStart, true)
+			again.register(started)
+		} else {
+			again.register(teams)
+		}
+
+		var recorded []action
+		for _, a := range guesses {
+			sent := a
+			if name == "right" && withoutPosition[a.at] {
+				sent.guess.Position = nil
+			}
+			if again.act(sent).isRecorded() {
+				recorded = append(recorded, a)
+			}
+			if name == "right" && sent.guess.Position != nil && needsLostPosition(a, again) {
+				tr.count(lacksPosition, true)
+				withoutPosition[a.at] = true
+				return again, false
+			}
+		}
+		complete, guesses = len(recorded) == len(guesses), recorded
+		return again, complete
 	}
 	original, complete := playAgain("right", right)
 	for !complete {
