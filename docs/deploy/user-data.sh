@@ -5,7 +5,8 @@
 # SAVE THIS TEXT, and keep it secret. If the server is lost, give the same text to a new server with the same address.
 # It then restores the latest backup.
 
-# The https:// link of a release archive, for any system. The archive for this server must be in the same place.
+# The https:// link at which you have published the archive that "make package" or "make release" has built. If it is
+# for another system or processor, the archive for this server must be in the same place.
 archive=''
 # The token that signs in as the admin. It is cairn_a_ and 32 or more random letters and digits.
 admin_token=''
@@ -52,7 +53,7 @@ esac
 unpacked=$(mktemp -d)
 trap 'rm -rf "$unpacked"' EXIT
 archive=$(echo "$archive" | sed -E "s/_(linux|darwin|windows)_(amd64|arm64)\.(zip|tar\.gz)\$/_$system.tar.gz/")
-download --output "$unpacked/archive" "$archive" || fail "cannot download $archive"
+download --output "$unpacked/archive" "$archive" || fail "cannot download $archive; publish the archive for $system there"
 tar -xzf "$unpacked/archive" -C "$unpacked" --strip-components 1 || fail "$archive is not a release archive"
 
 # Some providers give the server only a private address. Its public one is then the one that Amazon's service sees.
