@@ -17,6 +17,9 @@ func getAlbum(c *call, p rest.AlbumParams, _ rest.None) (*rest.Album, error) {
 		return nil, err
 	}
 	album, err := c.game.Highlights.Album(c.Ctx, c.session)
+	if err == nil {
+		err = album.CheckClue(c.Ctx, c.session, p.Clue)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -47,6 +47,9 @@ func listAuditRecords(c *call, p rest.AuditParams, _ rest.None) (*rest.AuditLog,
 
 	q.Limit = p.PageSize + 1 // a further record shows that there is a next page
 	page, err := c.game.Access.AuditLog(c.Ctx, c.session, q, c.consistency)
+	if err == nil && len(page.Records) == 0 && p.PageToken == "" {
+		err = c.game.Access.CheckAuditFilter(c.Ctx, c.session, q, c.consistency)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,9 @@ func getProgress(c *call, p rest.ProgressParams, _ rest.None) (*rest.Progress, e
 		return nil, err
 	}
 	report, err := c.game.Standings.Progress(c.Ctx, c.session, f, p.Limit, c.consistency)
+	if err == nil {
+		err = c.game.Standings.CheckProgressDivision(c.Ctx, c.session, report, f.Division, c.consistency)
+	}
 	if err != nil {
 		return nil, err
 	}

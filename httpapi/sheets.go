@@ -31,6 +31,9 @@ const maxCards = 300
 const MaxSheets = 2 * rules.MaxClues
 
 func printStations(c *call, p rest.PrintStationsParams, _ rest.None) error {
+	if doc := c.session.Hunt().Document; p.Clue != "" && doc.Clue(p.Clue) == nil && doc.Station(string(p.Clue)) == nil {
+		return fsm.Errorf(fsm.NotFound, "the hunt has no clue or station %.64q", p.Clue)
+	}
 	return c.print(&printout{
 		Language: p.Lang,
 		Stations: true,

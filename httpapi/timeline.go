@@ -30,6 +30,9 @@ func getHuntTimeline(c *call, p rest.HuntTimelineParams, _ rest.None) (*rest.Hun
 	}
 
 	page, err := c.game.Timeline.Read(c.Ctx, c.session, q, c.consistency)
+	if err == nil && len(page.Events) == 0 && !page.More && p.PageToken == "" {
+		err = c.session.CheckFilters(c.Ctx, p.Team, "")
+	}
 	if err != nil {
 		return nil, err
 	}

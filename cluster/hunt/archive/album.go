@@ -81,10 +81,11 @@ func (s *Service) readAlbum(
 			return err
 		}
 		album, err := s.highlights.Album(ctx, session)
-		if err == nil {
-			photos = album.Of(clue)
+		if err != nil {
+			return err
 		}
-		return err
+		photos = album.Of(clue)
+		return album.CheckClue(ctx, session, clue)
 	})
 	return photos, err
 }

@@ -49,6 +49,11 @@ func (s *Service) ExportPhotos(
 		}); err != nil {
 			return err
 		}
+		if len(items) == 0 && q.AfterTeam == "" {
+			if err := session.CheckFilters(ctx, q.Team, q.Clue); err != nil {
+				return err
+			}
+		}
 
 		for _, item := range items {
 			q.AfterTeam = item.Key.Team

@@ -79,6 +79,9 @@ func (s *Service) List(
 	}
 
 	st := meta.State()
+	if err := s.checkSelection(session, st, sel); err != nil {
+		return nil, fsm.HuntRef{}, err
+	}
 	f := filter{
 		Selection: sel,
 		cache:     s.huntCache,
@@ -146,6 +149,23 @@ func (s *Service) candidates(session *access.Session, st *controller.State, sel 
 		return st.HuntsBefore(after.Incarnation)
 	}
 	return st.HuntsAfter(after.ID)
+}
+
+// checkSelection returns an error if a selection names an owner or a series that does not exist. A series of which the
+// caller may see no run gets the same error.
+func (s *Service) checkSelection(session *access.Session, st *controller.State, sel Selection) error {
+	if _, exists := st.Owner(sel.Owner); !exists && sel.Owner != "" {
+		return input.Invalid("owner", "there is no owner %.64q", sel.Owner)
+	}
+
+	isVisible := func(run *catalog.Hunt) bool {
+		mayRead := session.WhoIn(run.ID).Can(permission.Read, run.ID, "") || s.huntCache.IsPublic(run.ID)
+		return mayRead && run.Series() == sel.Series
+	}
+	if sel.Series != "" && !st.AnyRun(sel.Series, isVisible) {
+		return input.Invalid("series", "there is no series %q; a series has the id of its first run", sel.Series)
+	}
+	return nil
 }
 
 // filter applies a Selection to the hunts that a caller may see.

@@ -45,6 +45,15 @@ func (a *Album) Of(clue fsm.ClueID) []*view.Highlight {
 	return slices.DeleteFunc(slices.Clone(a.Photos), func(p *view.Highlight) bool { return p.Clue != clue })
 }
 
+// CheckClue returns NotFound if the hunt lacks a clue, which may be empty. Until the end, only organizers get that
+// error, because it would let a team search for the ids of locked clues.
+func (a *Album) CheckClue(ctx context.Context, session *access.Session, clue fsm.ClueID) error {
+	if len(a.Of(clue)) > 0 || (!a.Ended && !session.Organizes()) {
+		return nil
+	}
+	return session.CheckFilters(ctx, "", clue)
+}
+
 // selectAlbum is Album for some of the photos.
 func (s *Highlights) selectAlbum(
 	ctx context.Context, session *access.Session, keep func(*view.Highlight) bool,

@@ -18,6 +18,9 @@ func (s *Inbox) Gallery(ctx context.Context, session *access.Session, q view.Lis
 		return nil, err
 	}
 	merged, err := ReadGallery(ctx, s.engine, session.ScopeNow(), q)
+	if err == nil && len(merged) == 0 && q.AfterTeam == "" {
+		err = session.CheckFilters(ctx, q.Team, q.Clue)
+	}
 	for i := range merged {
 		items = append(items, *inboxItemOf(session, &merged[i]))
 	}

@@ -213,6 +213,9 @@ func (s *Guesses) Feed(
 		err = fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", session.Ref().ID, f.Team)
 	}
 	session.Observe(age)
+	if err == nil && len(page.Rows) == 0 && f.Before == nil && page.Next == nil {
+		err = session.CheckFilters(ctx, "", f.Clue) // the read has found the team
+	}
 	return page, err
 }
 

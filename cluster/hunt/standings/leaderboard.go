@@ -195,6 +195,18 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 	if err := checkCategory(session.Hunt().Document, q.Category); err != nil {
 		return nil, err
 	}
+
+	page, err := s.readPage(ctx, session, q)
+	if err == nil && len(page.Rows) == 0 && q.After == nil {
+		err = s.checkDivision(ctx, session, q.Division, q.Consistency)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return page, nil
+}
+
+func (s *Service) readPage(ctx context.Context, session *access.Session, q BoardQuery) (*LeaderboardPage, error) {
 	if q.Consistency == engine.Strong && session.SeesResults() {
 		return s.uncachedPage(ctx, session, q)
 	}

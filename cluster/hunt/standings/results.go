@@ -78,7 +78,11 @@ func (s *Service) Results(
 		otherDivision := of.Division != "" && r.Division != of.Division
 		return listed || otherCategory || otherDivision
 	})
-	return append(board.Results(of), others...), nil
+	results := append(board.Results(of), others...)
+	if len(results) == 0 {
+		err = s.checkDivision(ctx, session, of.Division, engine.Default)
+	}
+	return results, err
 }
 
 // checkResultTeams enforces MaxResultTeams. Results are held in memory, so teams are counted before any row is read.

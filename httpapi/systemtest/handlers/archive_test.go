@@ -178,10 +178,9 @@ func TestLeaderboardFormats(t *testing.T) {
 		first := fmt.Sprintf(`1,red,"'=SUM(A1), ""x"";' @y",north,10,1,,,%s,,1,%d:%s,,`+"\r\n",
 			nextDay.Std().UTC().Format(time.DateTime), played/time.Hour, nextDay.Std().UTC().Format("04:05"))
 		for query, want := range map[string]string{
-			"csv":                   header + first + ",blue,Team blue,,-2,0,,,,no_solves,,,,\r\n",
-			"csv&division=north":    header + first,
-			"ctftime":               `{"standings":[{"pos":1,"team":"=SUM(A1), \"x\"; @y","score":10},{"pos":2,"team":"Team blue","score":-2}]}` + "\n",
-			"ctftime&division=none": `{"standings":[]}` + "\n",
+			"csv":                header + first + ",blue,Team blue,,-2,0,,,,no_solves,,,,\r\n",
+			"csv&division=north": header + first,
+			"ctftime":            `{"standings":[{"pos":1,"team":"=SUM(A1), \"x\"; @y","score":10},{"pos":2,"team":"Team blue","score":-2}]}` + "\n",
 		} {
 			a := s.must(t, nil, "GET", "/v1/hunts/maze/leaderboard?format="+query, "", "")
 			if a.body != want ||
@@ -189,7 +188,7 @@ func TestLeaderboardFormats(t *testing.T) {
 				t.Errorf("%s is %s:\n%s\nwant\n%s", query, a.header.Get("Content-Type"), a.body, want)
 			}
 		}
-		for _, query := range []string{"", "division=north", "division=none", "include=all"} {
+		for _, query := range []string{"", "division=north", "include=all"} {
 			feed := s.must(t, nil, "GET", "/v1/hunts/maze/leaderboard/ctftime?"+query, "", "").body
 			want := s.must(t, nil, "GET", "/v1/hunts/maze/leaderboard?format=ctftime&"+query, "", "").body
 			if feed != want {

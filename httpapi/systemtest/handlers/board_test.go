@@ -71,7 +71,7 @@ func TestBoardIsAtMostASecondOld(t *testing.T) {
 }
 
 // Only a page that the node keeps is compressed, so a response shows whether it takes memory.
-func TestMadeUpDivisionIsNotCached(t *testing.T) {
+func TestEmptyPageIsNotCached(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := withSlowBoard(t, func() error { return nil })
 		division := func(i int) string { return fmt.Sprintf("d%049d", i) }
@@ -83,7 +83,9 @@ func TestMadeUpDivisionIsNotCached(t *testing.T) {
 				`{"clue":"gate","answer":"friend"}`)
 		}
 
-		for name, want := range map[string]string{division(0): "gzip", "made-up": ""} {
+		s.must(t, nil, "POST", "/v1/hunts/maze/teams", apitest.Organizer, `{"name":"Team","division":"idle"}`)
+
+		for name, want := range map[string]string{division(0): "gzip", "idle": ""} {
 			page := s.must(t, nil, "GET", boardPath+"?division="+name, "", "", "Accept-Encoding", "gzip")
 			if got := page.header.Get("Content-Encoding"); got != want {
 				t.Errorf("the page of %s has the encoding %q, want %q", name, got, want)
@@ -214,7 +216,7 @@ func TestCachedPages(t *testing.T) {
 		s, b := withSlowBoard(t, func() error { return nil })
 		s.rankTeams(t, 230)
 		b.asked.Store(0)
-		queries := []string{"paginate=false", "paginate=false&division=d1", "division=none"}
+		queries := []string{"paginate=false", "paginate=false&division=d1"}
 		for _, size := range []string{"1", "7", "100", "115", "230", "1000"} {
 			queries = append(queries, "page_size="+size, "division=d0&page_size="+size)
 		}
@@ -293,6 +295,7 @@ func TestPageTokenOfAnotherRanking(t *testing.T) {
 func TestAsOfFollowsScoreChanges(t *testing.T) {
 	s, _, advance := newCave(t)
 	s.must(t, nil, "PATCH", cavers, apitest.Organizer, `{"division":"x"}`)
+	s.must(t, nil, "POST", "/v1/hunts/cave/teams", apitest.Organizer, `{"name":"X","division":"x","kind":"test"}`)
 	for i, step := range []struct{ method, path, body string }{
 		{"POST", "/hints", `{"clue":"pool","hint":"now"}`},
 		{"POST", "/adjustments", `{"kind":"points","value":7,"reason":"costume"}`},

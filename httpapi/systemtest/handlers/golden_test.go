@@ -53,7 +53,7 @@ func TestBodies(t *testing.T) {
 		{"teams", "GET", "/v1/hunts/maze/teams?page_size=1", org, "", 200, nil},
 		{"clues", "GET", "/v1/hunts/maze/teams/red/clues", org, "", 200, nil},
 		{"board", "GET", "/v1/hunts/maze/leaderboard", "", "", 200, nil},
-		{"board_empty", "GET", "/v1/hunts/maze/leaderboard?division=none", "", "", 200, nil},
+		{"board_unknown_division", "GET", "/v1/hunts/maze/leaderboard?division=none", "", "", 400, nil},
 		{"stats", "GET", "/v1/hunts/maze/stats", org, "", 200, nil},
 		{"team_patched", "PATCH", "/v1/hunts/maze/teams/red", org, `{"name":"Red","status":"hidden","meta":{"table": 7},"reason":"asked"}`, 200, nil},
 		{"team_rotated", "POST", "/v1/hunts/maze/teams/red/token", org, "", 200, []string{"Idempotency-Key", "r1"}},

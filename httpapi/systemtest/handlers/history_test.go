@@ -114,7 +114,6 @@ func TestHistory(t *testing.T) {
 		expect("", "red -2 8, blue 5")
 		expect("?top=1", "red -2 8")
 		expect("?division=kids", "blue 5")
-		expect("?division=none", "")
 
 		for range 500 {
 			s.award(t, "blue", 1)

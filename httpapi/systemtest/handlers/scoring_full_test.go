@@ -24,7 +24,11 @@ func (h *testHunt) publicViews() (views []string) {
 		"/leaderboard/history", "/leaderboard/history?division=d2",
 		"/teams/watcher?rank=true", "/teams/watcher/clues", "/teams/watcher/timeline",
 	} {
-		a := h.get(nil, path, h.tokens["watcher"])
+		a := h.do(h.t, "GET", "/v1/hunts/h"+path, h.tokens["watcher"], "")
+		lacksDivision := a.status == 400 && strings.Contains(path, "division=") // that must not change either
+		if a.status != 200 && !lacksDivision {
+			h.t.Fatalf("%s: %d %s", path, a.status, a.body)
+		}
 		views = append(views, path+" "+a.header.Get("ETag")+" "+a.body)
 	}
 	return views

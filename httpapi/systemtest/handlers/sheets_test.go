@@ -70,7 +70,6 @@ func TestSheets(t *testing.T) {
 			[]string{"Night Owls", "Join the hunt"},
 		},
 		{"stations?clue=pond", []string{"POND-CODE"}, []string{"GATE-CODE"}},
-		{"stations?clue=none", []string{"nothing to print"}, nil},
 		{
 			"cards",
 			[]string{s.joinCode(t, "park", "b"), "Join the hunt", "08:00 UTC"},

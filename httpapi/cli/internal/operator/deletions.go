@@ -51,7 +51,9 @@ func teamDeletions(
 	for _, action := range []string{"hunt.reset", "team.reset", "team.delete"} {
 		params := rest.AuditParams{Hunt: hunt, Action: action, Since: since}
 		for page, err := range client.Pages(ctx, c, rest.ListAuditRecords, params) {
-			if err != nil {
+			if fsm.KindOf(err) == fsm.Invalid { // the backup is from another cluster, and this one never had the hunt
+				return nil, nil
+			} else if err != nil {
 				return nil, err
 			}
 			for _, r := range page.Records {

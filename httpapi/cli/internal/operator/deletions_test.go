@@ -2,13 +2,17 @@ package operator
 
 import (
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/restore"
 	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/client"
 )
 
 func TestRestoreAsksAboutDeletions(t *testing.T) {
@@ -41,5 +45,22 @@ func TestRestoreAsksAboutDeletions(t *testing.T) {
 		if undoes != tt.undoes || (err != nil) != tt.isRefused || listed != (tt.flag == "") {
 			t.Errorf("%+v: got %v and %v, and printed %q", tt, undoes, err, &stderr)
 		}
+	}
+}
+
+func TestHuntOfAnotherClusterHasNoDeletions(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusBadRequest)
+		io.WriteString(w, `{"status":400,"code":"invalid","detail":"hunt: there is no hunt, and no record of one"}`)
+	}))
+	defer node.Close()
+	c, err := client.New([]string{node.URL}, "token")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if deletions, err := teamDeletions(t.Context(), c, "harbor", time.Time{}); deletions != nil || err != nil {
+		t.Errorf("got %v and %v", deletions, err)
 	}
 }

@@ -213,3 +213,11 @@ test('its address and its buttons choose a category', async () => {
   await user.click(screen.getByRole('radio', { name: 'Mixed' }));
   expect(ranks()).toEqual([expect.stringMatching(/^1 Team 3 /)]);
 });
+
+test('a misspelled division in the address is named as the reason for an empty screen', async () => {
+  const detail = 'division: the hunt has no division "Juniros"; it has Juniors, Seniors';
+  serveHunt();
+  server.on(LEADERBOARD, problem(400, 'invalid', { detail }));
+  await openScreen('/h/old-town/board?division=Juniros');
+  expect(pageText()).toContain(detail);
+});

@@ -41,7 +41,8 @@ function Standings({ hunt }: { hunt: Hunt }) {
   const [chosen, setCategory] = useParameter('category');
   const category = categoryTitle(hunt, chosen) ? chosen : ''; // an edit may have removed it
   const key = JSON.stringify([division, category]);
-  const { data: board, asOf } = useQuery(key, events, leaderboardQuery(division, MAX_ROWS, category));
+  const { data: board, asOf, error } = useQuery(key, events, leaderboardQuery(division, MAX_ROWS, category));
+  const rejection = division && error?.code === 'invalid' ? error.detail : undefined; // the hunt lacks the division
   const { data: history } = useQuery(key, events, historyQuery(division, category));
   const offline = useConnection() === 'offline' && (
     <Chip tone="bad" icon={WifiOff}>
@@ -95,7 +96,7 @@ function Standings({ hunt }: { hunt: Hunt }) {
         </main>
       ) : (
         <main className="screen-main">
-          <Ranks {...{ hunt, board, division, category }}>
+          <Ranks {...{ hunt, board, division, category, rejection }}>
             {divisions.length > 0 && (
               <Segmented label={t.bigScreen.division} options={options} value={division} onChange={setDivision} />
             )}

@@ -17,12 +17,14 @@ interface Props {
   board?: Leaderboard;
   division: string;
   category: string;
+  /** The server's reason for not sending the leaderboard. */
+  rejection?: string;
   /** Controls that share the line of the pager. */
   children: ReactNode;
 }
 
 /** One page of the leaderboard. On a large screen the pages turn by themselves. */
-export function Ranks({ hunt, board, division, category, children }: Props) {
+export function Ranks({ hunt, board, division, category, rejection, children }: Props) {
   const rows = board?.leaderboard ?? [];
   const pages = Math.max(1, Math.ceil(rows.length / PAGE_SIZE));
   const [wanted, setPage] = useState(0);
@@ -77,8 +79,8 @@ export function Ranks({ hunt, board, division, category, children }: Props) {
           </div>
         )}
       </div>
-      {board && rows.length === 0 ? (
-        <Empty icon={Users} title={t.bigScreen.noTeams} />
+      {rejection || (board && rows.length === 0) ? (
+        <Empty icon={Users} title={rejection ?? t.bigScreen.noTeams} />
       ) : (
         <ol key={`${division} ${category} ${page}`} className="ranks plain">
           {shown.map((row, position) => (
