@@ -97,8 +97,8 @@ func changesOf(steps []game.RowStep) rowChanges {
 					return
 				}
 			}
-			for i := range step.Rows {
-				if !yield(step.Rows[i].Team, &step.Rows[i]) {
+			for _, row := range step.Rows { // a copy, so that one row does not keep a whole step in memory
+				if !yield(row.Team, &row) {
 					return
 				}
 			}

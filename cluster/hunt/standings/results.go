@@ -110,13 +110,35 @@ func (s *Service) checkResultTeams(ctx context.Context, session *access.Session,
 func (b *Leaderboard) Results(of Selection) []Result {
 	rows := b.selected(of).all()
 	results := make([]Result, len(rows))
+	divisions := divisionRanks{}
 	for i, row := range rows {
 		results[i] = Result{Row: row.Row, Rank: row.Rank, Status: row.Key.Placing().String()}
-		if row.Division != "" {
+		switch {
+		case row.Division == "":
+		case of.Category == "": // rows has the whole division
+			results[i].DivisionRank = divisions.next(row.Row)
+		default:
 			results[i].DivisionRank = row.Key.Rank(b.selected(Selection{Division: row.Division}).better(row.Key))
 		}
 	}
 	return results
+}
+
+// divisionRanks ranks rows within their divisions, in one pass.
+type divisionRanks map[string]struct {
+	key        view.RankKey // of the division's last row
+	rank, rows int
+}
+
+// next returns the rank of the row that follows in the order of the leaderboard.
+func (d divisionRanks) next(row *view.Row) int {
+	last := d[row.Division]
+	if last.rows == 0 || row.Key != last.key {
+		last.key, last.rank = row.Key, row.Key.Rank(last.rows)
+	}
+	last.rows++
+	d[row.Division] = last
+	return last.rank
 }
 
 // unranked returns the teams that are on no leaderboard, by id.

@@ -90,7 +90,7 @@ type rowLog struct {
 }
 
 type logEntry struct {
-	row     view.Row // only Team is set if it was removed
+	row     *view.Row // only Team is set if it was removed
 	removed bool
 	seq     uint64
 	pass    uint64 // the last call of replace that had the row
@@ -101,6 +101,7 @@ func sizeOf(r *view.Row) int {
 }
 
 // rowChanges yields teams with their rows, and with nil if they have none. A row may be the same as before.
+// A log keeps the rows that it gets, so they must be immutable.
 type rowChanges = iter.Seq2[fsm.TeamID, *view.Row]
 
 // update records the changes of some rows. It takes time linear in their number.
@@ -148,8 +149,8 @@ func (l *rowLog) record(s *summary, changes rowChanges) {
 			continue
 		}
 		e := l.byTeam[team]
-		if e == nil || e.removed || e.row != *row {
-			e = l.put(logEntry{row: *row})
+		if e == nil || e.removed || *e.row != *row {
+			e = l.put(logEntry{row: row})
 		}
 		e.pass = l.pass
 	}
@@ -158,7 +159,7 @@ func (l *rowLog) record(s *summary, changes rowChanges) {
 // remove replaces a team's row, if it has one, with a tombstone, from which mirrors learn of the removal.
 func (l *rowLog) remove(team fsm.TeamID) {
 	if e := l.byTeam[team]; e != nil && !e.removed {
-		l.put(logEntry{row: view.Row{Place: view.Place{Team: team}}, removed: true})
+		l.put(logEntry{row: &view.Row{Place: view.Place{Team: team}}, removed: true})
 	}
 }
 
@@ -184,7 +185,7 @@ func (l *rowLog) put(e logEntry) *logEntry {
 	e.seq = l.end.Seq
 	l.byTeam[e.row.Team] = &e
 	l.bySeq.Set(e.seq, &e)
-	l.bytes += sizeOf(&e.row)
+	l.bytes += sizeOf(e.row)
 	if e.removed {
 		l.removed++
 	}
@@ -195,7 +196,7 @@ func (l *rowLog) delete(team fsm.TeamID) {
 	if old := l.byTeam[team]; old != nil {
 		delete(l.byTeam, team)
 		l.bySeq.Delete(old.seq)
-		l.bytes -= sizeOf(&old.row)
+		l.bytes -= sizeOf(old.row)
 		if old.removed {
 			l.removed--
 		}
@@ -248,7 +249,7 @@ func (l *rowLog) collect(from position) delta {
 
 	size := 0
 	l.bySeq.Ascend(from.Seq+1, func(seq uint64, e *logEntry) bool {
-		size += sizeOf(&e.row)
+		size += sizeOf(e.row)
 		switch {
 		case size > maxDeltaBytes:
 			d.End.Seq = seq - 1
@@ -256,7 +257,7 @@ func (l *rowLog) collect(from position) delta {
 		case e.removed:
 			d.Removed = append(d.Removed, e.row.Team)
 		default:
-			d.Rows = append(d.Rows, e.row)
+			d.Rows = append(d.Rows, *e.row)
 		}
 		return !d.More
 	})
