@@ -263,22 +263,60 @@ func ReadAll(
 	c engine.Consistency,
 ) ([]view.Team, engine.Staleness, error) {
 	scope.Now = e.Metadata().Now()
+	partitions := 1
+	if st := e.Metadata().State(); !st.Layout(scope.Hunt).Small {
+		partitions = max(len(st.Partitions()), 1)
+	}
+	read := func(q view.ListTeams) ([][]view.Team, engine.Staleness, error) { return call.ReadAll(ctx, e, scope, c, q) }
+
 	return call.Paginate(limit, func(last *view.Team, limit int) ([]view.Team, engine.Staleness, error) {
 		if last != nil {
 			after = last.ID
 		}
 
-		// Any partition may have all teams of the page, so each is asked for a whole page, and the first are kept.
-		lists, age, err := call.ReadAll(ctx, e, scope, c, view.ListTeams{Search: search, After: after, Limit: limit})
-		teams := slices.Concat(lists...)
-		slices.SortFunc(teams, func(a, b view.Team) int { return cmp.Compare(a.ID, b.ID) })
-		teams = teams[:min(limit, len(teams))]
-
+		teams, age, err := readPage(view.ListTeams{Search: search, After: after, Limit: limit}, partitions, read)
 		for i := range teams {
 			decryptJoinCode(e, &teams[i])
 		}
 		return teams, age, err
 	})
+}
+
+// readPage returns what q would return if one partition had all teams. read runs a query on each partition.
+//
+// Teams are spread by a hash, so a partition is asked for little more than its share of the page. A partition that
+// fills its share may have further teams, and the page is complete only up to its last one. The rest takes another
+// round.
+func readPage(
+	q view.ListTeams, partitions int, read func(view.ListTeams) ([][]view.Team, engine.Staleness, error),
+) (teams []view.Team, oldest engine.Staleness, _ error) {
+	const margin = 16 // the shares of a short page vary most
+	limit := q.Limit
+	q.Limit = min(limit, limit*5/4/partitions+margin)
+
+	for {
+		lists, age, err := read(q)
+		if err != nil {
+			return nil, 0, err
+		}
+		oldest = max(oldest, age)
+
+		var until fsm.TeamID // stays empty if no partition has further teams
+		for _, list := range lists {
+			if len(list) == q.Limit && (until == "" || list[q.Limit-1].ID < until) {
+				until = list[q.Limit-1].ID
+			}
+		}
+		beyond := func(t view.Team) bool { return until != "" && t.ID > until }
+		found := slices.DeleteFunc(slices.Concat(lists...), beyond)
+		slices.SortFunc(found, func(a, b view.Team) int { return cmp.Compare(a.ID, b.ID) })
+
+		teams = append(teams, found[:min(len(found), limit-len(teams))]...)
+		if until == "" || len(teams) == limit {
+			return teams, oldest, nil
+		}
+		q.After, q.Limit = until, min(2*q.Limit, limit-len(teams))
+	}
 }
 
 // Timeline returns a page of the team's events; see ReadTimeline. It needs permission.TeamResults.
