@@ -124,6 +124,9 @@ func (c *call) parse(params, body any) (err error) {
 	if err := c.DecodeBody(body); err != nil {
 		return err
 	}
+	if c.Route.Stepwise { // only now, so that a slow body gets no more time
+		c.Extend(rest.MaxStepwise + pipeline.TransferIdle)
+	}
 	if c.Route.GrantsAccess && c.Route.Keyed {
 		c.identifyGrant(body)
 	}

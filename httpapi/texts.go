@@ -41,7 +41,8 @@ func importTexts(c *call, _ rest.HuntPath, in io.Reader) (*rest.ImportedTexts, e
 	}
 	defer file.Close()
 
-	ctx, cancel := c.afterUpload(c.Timeout)
+	c.Extend(rest.MaxStepwise + pipeline.TransferIdle)
+	ctx, cancel := c.WithTimeout() // again, because the upload may have taken all of it
 	defer cancel()
 	result, hunt, err := c.game.Hunts.ImportTexts(ctx, c.session, file)
 	if err != nil {

@@ -133,6 +133,11 @@ func (k *call) setFlag(name string) {
 	k.path += separator + name + "=true"
 }
 
+// takesSteps reports whether the node may work on k for longer than its timeout. An edit does so only to revoke.
+func (k *call) takesSteps() bool {
+	return k.op != nil && k.op.Stepwise && (!k.op.Revocable || strings.Contains(k.path, rest.RevokeParam+"=true"))
+}
+
 // SaveETag stores the ETag of a successful response, for IfMatch.
 func SaveETag(etag *string) Option { return func(k *call) { k.etag = etag } }
 
@@ -149,6 +154,7 @@ type call struct {
 	header  http.Header // further headers, which replace the client's own
 
 	idempotent bool // it can be retried after an unknown outcome
+	patient    bool // an attempt waits for all steps; see doWithRetries
 	longPoll   bool // the node delays its response until something changes
 
 	revokes  bool   // see Revoke

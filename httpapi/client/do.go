@@ -85,13 +85,18 @@ func (c *Client) doWithRetries(ctx context.Context, k call) (reply, error) {
 	// The node recognizes the repetition of an edit by its version.
 	k.idempotent = k.idempotent || (k.revokes && k.ifMatch != "" && k.ifMatch != "*")
 
+	// A node that works on a large hunt is as silent as a node that is cut off. The second is far more common, so a
+	// request that can be repeated elsewhere waits for all steps only after an attempt has run out of time.
+	k.patient = k.takesSteps() && (!k.idempotent || len(c.Addrs) == 1)
+
 	retry := c.newRetrier(&k)
 	for {
-		at := c.preferred.Load()
+		at, began := c.preferred.Load(), time.Now()
 		r, err := c.once(ctx, c.addr(at), k)
 		if err == nil {
 			return r, nil
 		}
+		k.patient = k.patient || (k.takesSteps() && time.Since(began) >= c.attemptTimeout(&k))
 		if err := retry.wait(ctx, at, err, retryable(err, k.idempotent)); err != nil {
 			return r, err
 		}

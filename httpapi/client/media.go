@@ -94,6 +94,10 @@ func (d *download) receive(addr string, resp *http.Response) (err error) {
 // attemptTimeout returns how long one attempt may take.
 func (c *Client) attemptTimeout(k *call) time.Duration {
 	switch {
+	case k.file != nil && k.patient:
+		return transferTimeout(k.file.Size()) + rest.MaxStepwise
+	case k.patient:
+		return rest.MaxStepwise + grace
 	case k.file != nil:
 		return transferTimeout(k.file.Size())
 	case k.download != nil, k.stream != nil:

@@ -13,12 +13,12 @@ var (
 		Doc: "Every field is optional. All are checked first, so a rejection changes nothing, and one confirmation " +
 			"covers them all. The hunt's state, settings, freeze and pause change atomically. Teams change after play " +
 			"stops or before it opens, and the notice is sent last.\n\nThe server finishes even if the client " +
-			"disconnects, and `Cairn-Timeout` applies to each step. After an unknown outcome, repeat the request " +
+			"disconnects. After an unknown outcome, repeat the request " +
 			"with the same `Idempotency-Key`: it makes the steps that are missing.",
 		Errors: []fsm.Kind{
 			fsm.Conflict, fsm.KeyReused, fsm.TooLarge, fsm.BudgetExceeded, fsm.HuntNotOpen, fsm.HuntPaused,
 		},
-		Keyed: true, Confirmable: true, Fresh: true, MaxBody: MaxBatch,
+		Keyed: true, Confirmable: true, Fresh: true, MaxBody: MaxBatch, Stepwise: true,
 		Sample: `{"state": "paused", "reason": "Thunderstorm", "notice": "Please go indoors."}`,
 	})
 	DecideInboxItems = declare[HuntPath, NewDecisions, None](Operation{

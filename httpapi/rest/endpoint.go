@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"cairn/cluster/hunt/access/permission"
 	"cairn/fsm"
@@ -60,6 +61,9 @@ type Operation struct {
 	Confirmable bool
 	// Revocable means that the operation also takes RevokeParam. It requires Confirmable.
 	Revocable bool
+	// Stepwise means that a request can visit all teams of a hunt. Its timeout then applies to each step, and a client
+	// must wait for up to MaxStepwise.
+	Stepwise bool
 
 	Headers      []string // of the request, other than Idempotency-Key and Cairn-Timeout
 	MaxBody      int64    // bytes of a request in JSON or YAML; the default is MaxShortBody
@@ -98,6 +102,9 @@ const (
 
 	maxNoticeBody = 64 << 10 // fits the longest notice with every character escaped
 )
+
+// MaxStepwise is how long a Stepwise operation can take in all.
+const MaxStepwise = 600 * time.Second
 
 // Names of request headers.
 const (

@@ -44,7 +44,7 @@ var (
 			"After an unknown outcome, repeat a request with `revoke`: it makes the changes that are missing.",
 		Errors:  []fsm.Kind{fsm.Conflict, fsm.PreconditionFailed, fsm.PreconditionRequired, fsm.BudgetExceeded},
 		Headers: []string{"If-Match"}, MaxBody: MaxHuntBody, Fresh: true,
-		Confirmable: true, Revocable: true,
+		Confirmable: true, Revocable: true, Stepwise: true,
 		Sample: "$document",
 	})
 	SetHuntState = declare[HuntPath, HuntState, Hunt](Operation{

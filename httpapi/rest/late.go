@@ -18,6 +18,7 @@ var (
 			"count at their claimed times, and so are those that missed the grace period in a hunt that lets teams " +
 			"play on. So are the delayed solves that count at their received times in a hunt that counts claimed " +
 			"times. Every request scans all teams.",
+		Stepwise: true,
 	})
 	DecideLatePlay = declare[TeamPath, NewLateDecision, LateDecision](Operation{
 		ID: "decideLatePlay", Method: "POST", Path: teamPath + "/late_play", Access: permission.Organize,
@@ -36,10 +37,9 @@ var (
 		Summary: "Count the queued play of all teams at its claimed times; repeating it has no effect",
 		Doc: "This applies to play that has arrived, and sets the hunt's `claims_accepted` for play that has not. " +
 			"**A phone can fake its times, and this cannot be undone,** so preview it first. Late play still counts " +
-			"only if it is accepted, before or afterwards. If the request fails halfway, repeat it; in a large hunt, " +
-			"give it a long `Cairn-Timeout`.",
+			"only if it is accepted, before or afterwards. If the request fails halfway, repeat it.",
 		Errors:     []fsm.Kind{fsm.Conflict},
-		Idempotent: true, Fresh: true,
+		Idempotent: true, Fresh: true, Stepwise: true,
 	})
 	ReportPhone = declareMove[game.ReportPhone, view.PhoneReport](Operation{
 		ID: "reportPhone", Path: teamPath + "/reports",
@@ -50,11 +50,10 @@ var (
 	})
 	PreviewResults = declare[HuntPath, NewResultsPreview, ResultsPreview](Operation{
 		ID: "previewResults", Method: "POST", Path: huntPath + "/results/preview", Access: permission.Organize,
-		Summary: "Show the places that a rejudge, late play or claimed times would change",
-		Doc: "Nothing is changed. The places ignore a freeze, and follow dynamic values and bonuses. The preview of a " +
-			"rejudge reads all guesses in one request, so give it a long `Cairn-Timeout` in a large hunt.",
+		Summary:    "Show the places that a rejudge, late play or claimed times would change",
+		Doc:        "Nothing is changed. The places ignore a freeze, and follow dynamic values and bonuses.",
 		Errors:     []fsm.Kind{fsm.Conflict},
-		Idempotent: true, MaxBody: maxPreviewBody, Fresh: true,
+		Idempotent: true, MaxBody: maxPreviewBody, Fresh: true, Stepwise: true,
 		Sample: `{"rejudge": {"clue": "$open_clue", "accept": "cast iron"}}`,
 	})
 )

@@ -14,6 +14,7 @@ var (
 			"changes with every solve; use the filters to see other teams. It lists fewer than `limit` teams if " +
 			"teams times clues would exceed 40000. Every request scans all teams, so read it again only after a " +
 			"`progress` event or at `next_change`, and wait some seconds between requests in a large hunt.",
+		Stepwise: true,
 	})
 )
 

@@ -13,6 +13,7 @@ var (
 		Doc: "The response counts all teams, and lists the first by id: fewer than `limit` if teams times clues " +
 			"would exceed 20000. `getResults` with `format=report` has every row. It ignores a freeze, and leaves " +
 			"out test teams. Every request scans all teams, so a client should not poll a large hunt.",
+		Stepwise: true,
 	})
 )
 

@@ -39,7 +39,7 @@ var (
 		Summary: "Move the own starts of all teams that have not played",
 		Doc:     "Each team moves once for an `Idempotency-Key`, so a retry moves the teams that a failure left out.",
 		Errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
-		Keyed:   true, Confirmable: true,
+		Keyed:   true, Confirmable: true, Stepwise: true,
 		Sample: `{"by": "30m"}`,
 	})
 	ListTeams = declare[TeamsParams, None, Teams](Operation{

@@ -23,8 +23,8 @@ var (
 		Doc: "The body is an export of the texts, or a part of it, in UTF-8 and of at most 16 MiB. A new column adds " +
 			"its language. An empty cell changes nothing, and no text in the default language is replaced. " +
 			"Clearing a row's `status` confirms its outdated translations.",
-		Errors:      []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
-		Fresh:       true,
+		Errors: []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
+		Fresh:  true, Stepwise: true,
 		Confirmable: true, Revocable: true,
 		Sample: "key,de\ntitle,Die Altstadt",
 	})

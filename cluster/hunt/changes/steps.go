@@ -7,6 +7,7 @@ import (
 	"errors"
 	"time"
 
+	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/fsm"
 )
@@ -16,6 +17,9 @@ type Request struct {
 	Key     string        // idempotency key
 	Timeout time.Duration // of each step
 }
+
+// maxStep limits a step that visits all teams, and that gets Request.Timeout for each page of them.
+const maxStep = time.Hour
 
 // keyOf returns the idempotency key of a part. A team's keys must differ, and several parts may change the same team.
 func (r Request) keyOf(part string) string {
@@ -35,7 +39,7 @@ func (s *steps) step(ctx context.Context, apply func(context.Context) error) {
 	if s.err != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.Timeout)
+	ctx, cancel := engine.WithStepTimeout(context.WithoutCancel(ctx), s.Timeout, maxStep)
 	defer cancel()
 
 	s.err = apply(ctx)

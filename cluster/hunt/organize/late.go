@@ -153,6 +153,9 @@ func (s *Guesses) AcceptClaims(ctx context.Context, session *access.Session) (te
 		cmd.Act = act
 		proposals.Go(ctx, func() error {
 			_, _, err := call.Propose[view.Rewritten](ctx, s.engine, admission.Bulk, cmd)
+			if err == nil {
+				engine.StepDone(ctx)
+			}
 			return call.IgnoreNotFound(err)
 		})
 	}

@@ -54,6 +54,10 @@ func (s source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) 
 		return batch{total: 1}, nil
 	}
 
+	if after != "" {
+		engine.StepDone(ctx)
+	}
+
 	partitions := max(len(s.Engine.Metadata().State().Partitions()), 1)
 	spans, _, err := call.ReadAll(ctx, s.Engine, s.scope(), engine.Default, view.GetSpan{
 		After:   after,

@@ -19,6 +19,9 @@ import (
 	"cairn/fsm/wire"
 )
 
+// maxPatches bounds the teams whose patches are being committed at a time.
+const maxPatches = 256
+
 // This file changes several teams for one request, which checks all of its parts first; see package changes.
 
 // CheckNew returns the error that a hunt with a document would have for any of the teams, whose names it cleans. A team
@@ -140,7 +143,7 @@ func (s *Service) PatchChecked(
 	defer release()
 
 	var group engine.Group
-	group.SetLimit(maxShifts)
+	group.SetLimit(maxPatches)
 	for _, p := range patches {
 		p.Envelope = session.ForTeam(p.Team).Envelope(keyOf(wire.Marshal(&p)), "team.update", describePatch(&p))
 		group.Go(ctx, func() error {

@@ -1,9 +1,9 @@
 package teams
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"cairn/cluster/admission"
@@ -14,14 +14,11 @@ import (
 	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/partition"
 )
 
-const (
-	// shiftPage is how many teams Shift reads at a time.
-	shiftPage = 1000
-	// maxShifts bounds the teams whose shifts are being committed at a time.
-	maxShifts = 256
-)
+// shiftPage is how many teams Shift moves in one step.
+const shiftPage = 4000
 
 // Shift moves the assigned starts of all teams that have not played, and returns their number. Each team moves
 // once per idempotency key, so after an error the same call moves the rest. It needs permission.Organize.
@@ -55,47 +52,50 @@ func (s *Service) ShiftChecked(
 		return 0, err
 	}
 
-	var moved atomic.Int64
+	moved := 0
 	act := new(session.Act().Describe("team.shift", "", fmt.Sprint("by ", by))) // one record counts all teams
 	for after := fsm.TeamID(""); ; {
 		page, _, err := ReadAll(ctx, s.engine, session.Scope(), "", after, shiftPage, engine.Default)
 		if err != nil && after == "" { // no team has moved yet
 			return 0, err
 		} else if err != nil {
-			return 0, shiftError(err, moved.Load())
+			return 0, shiftError(err, moved)
 		}
 
-		var group engine.Group
-		group.SetLimit(maxShifts)
-		for _, t := range page {
-			if t.StartsAt == 0 { // it has no start of its own
+		var cmds []*partition.Command
+		for i := range page {
+			if page[i].StartsAt == 0 { // it has no start of its own
 				continue
 			}
-			cmd := &game.ShiftStart{Envelope: session.ForTeam(t.ID).Envelope(key, "", ""), By: by}
+			cmd := &game.ShiftStart{Envelope: session.ForTeam(page[i].ID).Envelope(key, "", ""), By: by}
 			cmd.Act = act
-			group.Go(ctx, func() error { return s.shiftTeam(ctx, cmd, &moved) })
+			cmds = append(cmds, call.Encode(admission.Operator, cmd))
 		}
 
-		if err := group.Wait(ctx); err != nil || len(page) < shiftPage {
-			return int(moved.Load()), shiftError(err, moved.Load())
+		n, err := s.shiftTeams(ctx, cmds)
+		moved += n
+		if err != nil || len(page) < shiftPage {
+			return moved, shiftError(err, moved)
 		}
+		engine.StepDone(ctx)
 		after = page[len(page)-1].ID
 	}
 }
 
-func (s *Service) shiftTeam(ctx context.Context, cmd *game.ShiftStart, moved *atomic.Int64) error {
-	changed, _, err := call.Propose[bool](ctx, s.engine, admission.Operator, cmd)
-	if fsm.KindOf(err) == fsm.NotFound { // it has been deleted since
-		return nil
+// shiftTeams commits shifts, and returns how many have moved a start, also after an error.
+func (s *Service) shiftTeams(ctx context.Context, cmds []*partition.Command) (moved int, failed error) {
+	for _, res := range s.engine.ProposeAll(ctx, cmds) {
+		changed, err := call.Result[bool](&res)
+		if err == nil && *changed {
+			moved++
+		}
+		failed = cmp.Or(failed, call.IgnoreNotFound(err)) // a team may have been deleted since
 	}
-	if err == nil && *changed {
-		moved.Add(1)
-	}
-	return err
+	return moved, failed
 }
 
 // shiftError keeps a client from concluding that nothing has happened: other teams' commands may have committed.
-func shiftError(err error, moved int64) error {
+func shiftError(err error, moved int) error {
 	kind := fsm.KindOf(err)
 	noneFitBudget := kind == fsm.BudgetExceeded && moved == 0
 	if err == nil || kind == fsm.KeyReused || noneFitBudget {

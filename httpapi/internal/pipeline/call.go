@@ -13,6 +13,7 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/media"
 	"cairn/fsm"
@@ -109,6 +110,14 @@ func (c *Call) drain() {
 			return
 		}
 	}
+}
+
+// WithTimeout returns a context in which the request's timeout begins now.
+func (c *Call) WithTimeout() (context.Context, context.CancelFunc) {
+	if c.Route.Stepwise {
+		return engine.WithStepTimeout(c.R.Context(), c.Timeout, rest.MaxStepwise)
+	}
+	return context.WithTimeout(c.R.Context(), c.Timeout)
 }
 
 // timeout returns the value of Cairn-Timeout, or the default. For a longer timeout it also

@@ -246,7 +246,7 @@ func (p *Pipeline) run(c *Call) (err error) {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(c.R.Context(), c.Timeout)
+	ctx, cancel := c.WithTimeout()
 	defer cancel()
 	c.Ctx = admission.WithWaited(ctx, waited)
 

@@ -102,12 +102,16 @@ type generator struct {
 
 func (g *generator) operation(op *rest.Operation) *huma.Operation {
 	access, security := describeAccess(op)
+	doc := op.Doc
+	if op.Stepwise {
+		doc += "\n\nIn a large hunt this takes several steps, and up to 10 minutes. `Cairn-Timeout` applies to each step."
+	}
 	out := &huma.Operation{
 		OperationID: op.ID,
 		Method:      op.Method,
 		Path:        op.Path,
 		Summary:     op.Summary,
-		Description: strings.TrimSpace(op.Doc + "\n\n**Access:** " + access),
+		Description: strings.TrimSpace(doc + "\n\n**Access:** " + access),
 		Tags:        []string{tagOf(op)},
 		Parameters:  g.params(op),
 		Responses:   map[string]*huma.Response{},

@@ -9,12 +9,9 @@ export type HuntChange = Schemas['HuntChange'];
 interface Options {
   /** Set if the dialog has already confirmed the effect on the results. */
   confirm?: true;
-  /** Set if a step may have to visit all teams. It then gets the longest time that the server allows. */
-  slow?: boolean;
 }
 
-export function changeHunt(hunt: string, change: HuntChange, key: string, { confirm, slow }: Options = {}) {
+export function changeHunt(hunt: string, change: HuntChange, key: string, { confirm }: Options = {}) {
   const params = { path: { hunt }, query: { confirm }, header: { 'Idempotency-Key': key } };
-  const headers = slow ? { 'Cairn-Timeout': '60s' } : {};
-  return body(api.POST('/v1/hunts/{hunt}/changes', { params, headers, body: change, ...withTimeout(LONG_TIMEOUT) }));
+  return body(api.POST('/v1/hunts/{hunt}/changes', { params, body: change, ...withTimeout(LONG_TIMEOUT) }));
 }

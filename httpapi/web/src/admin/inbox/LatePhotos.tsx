@@ -57,7 +57,7 @@ export function LatePhotos() {
       // Where photos need a judge, the organizer has just looked at these.
       return { team, decision: 'accept' as const, actions, accept_media: own.flatMap(({ media }) => media ?? []) };
     });
-    const { rejected } = (await changeHunt(hunt.id, { late_play: decisions }, key, { slow: true })).late_play;
+    const { rejected } = (await changeHunt(hunt.id, { late_play: decisions }, key)).late_play;
     if (rejected > 0) toast(words.rejected({ n: rejected }), { tone: 'bad' });
     else toast(words.added({ n: chosen.length }));
   }

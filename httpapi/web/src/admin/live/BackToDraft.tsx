@@ -17,7 +17,7 @@ export function BackToDraftDialog({ onClose }: { onClose: () => void }) {
 
   async function reset(key: string) {
     // This dialog has confirmed the loss of all results.
-    await changeHunt(id, { state: 'draft', reset: true }, key, { confirm: true, slow: true });
+    await changeHunt(id, { state: 'draft', reset: true }, key, { confirm: true });
     toast(t.done);
   }
   return (

@@ -49,7 +49,7 @@ export function ClaimedTimesDialog({ onClose }: { onClose: () => void }) {
   const { id: hunt } = useHunt();
   const preview = usePreview({ claimed_times: true });
   async function accept(key: string) {
-    await changeHunt(hunt, { claimed_times: true }, key, { slow: true });
+    await changeHunt(hunt, { claimed_times: true }, key);
     toast(t.claimed.done);
   }
   return (
@@ -142,7 +142,7 @@ function LatePlayDialog({ report, onClose }: { report: Report; onClose: () => vo
       ...dismissed.map((late) => ({ ...late, decision: 'dismiss' as const })),
     ];
     const change = { claimed_times: claimedTimes || undefined, late_play: decisions };
-    const { rejected } = (await changeHunt(hunt, change, key, { slow: true })).late_play;
+    const { rejected } = (await changeHunt(hunt, change, key)).late_play;
 
     const withoutLatePlay = claimedTimes ? t.claimed.done : t.dismissedAll;
     const done = accepted.length > 0 ? t.accepted({ n: accepted.length }) : withoutLatePlay;

@@ -2,14 +2,22 @@
 
 import { results } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
-import { api, body, errorMessage, useHunt, useQuery, withTimeout, type Live, type Schemas } from '../data';
+import {
+  api,
+  body,
+  errorMessage,
+  LONG_TIMEOUT,
+  useHunt,
+  useQuery,
+  withTimeout,
+  type Live,
+  type Schemas,
+} from '../data';
 import { tableOf } from './changes';
 import { PlacesTable } from './PlacesTable';
 
 const t = results.preview;
 
-/** The longest time that the server allows a request, in seconds. */
-const TIMEOUT = 60;
 /** A preview may read all guesses, so it is not repeated by itself while a dialog is open. */
 const NO_REPEAT = 3_600_000;
 
@@ -17,12 +25,7 @@ type Preview = Schemas['ResultsPreview'];
 
 export function usePreview(correction: Schemas['NewResultsPreview']): Live<Preview> {
   const { id: hunt } = useHunt();
-  const request = {
-    params: { path: { hunt } },
-    headers: { 'Cairn-Timeout': `${TIMEOUT}s` },
-    body: correction,
-    ...withTimeout((TIMEOUT + 5) * 1000),
-  };
+  const request = { params: { path: { hunt } }, body: correction, ...withTimeout(LONG_TIMEOUT) };
   const read = () => body(api.POST('/v1/hunts/{hunt}/results/preview', request));
   return useQuery(JSON.stringify(correction), read, { interval: NO_REPEAT });
 }

@@ -1,7 +1,7 @@
 import type { Live } from '../../data/model';
 import type { Update } from '../../data/stream';
 import { report as t } from '../../i18n/console';
-import { api, asApiError, body, refresh, useHunt, useQuery, type Schemas } from '../data';
+import { api, asApiError, body, LONG_TIMEOUT, refresh, useHunt, useQuery, withTimeout, type Schemas } from '../data';
 import { awaitsUpgrade } from '../data/errors';
 import { runSteps } from '../repair/rejudge';
 
@@ -22,7 +22,8 @@ export type TimedReport = Schemas['Report'] & { readAt: number };
 export async function readReport(hunt: string, limit: number): Promise<TimedReport> {
   const readAt = performance.now();
   const query = { limit, consistency: readAt < markedAt + RECOUNT_MS ? ('strong' as const) : undefined };
-  return { ...(await body(api.GET('/v1/hunts/{hunt}/report', { params: { path: { hunt }, query } }))), readAt };
+  const request = { params: { path: { hunt }, query }, ...withTimeout(LONG_TIMEOUT) };
+  return { ...(await body(api.GET('/v1/hunts/{hunt}/report', request))), readAt };
 }
 
 /** Reads the current hunt's report, with at most `limit` teams. */

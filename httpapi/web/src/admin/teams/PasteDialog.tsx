@@ -99,7 +99,7 @@ export function PasteDialog({ initial = '', closesJoining, onClose }: Props) {
       close_registration: closesJoining,
     };
     setSending(true);
-    const saved = changeHunt(hunt.id, change, key, { slow: true }).finally(() => setSending(false));
+    const saved = changeHunt(hunt.id, change, key).finally(() => setSending(false));
     const created = (await saved).added_teams;
 
     const existing = rows.length - created;

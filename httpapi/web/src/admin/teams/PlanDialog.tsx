@@ -53,7 +53,7 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
     const starts = groups.flatMap(({ at, teams }) =>
       teams.map(({ id }) => ({ team: id, patch: { starts_at: timestamp(at) } })),
     );
-    await changeHunt(hunt.id, { update_teams: starts }, key, { slow: true });
+    await changeHunt(hunt.id, { update_teams: starts }, key);
     toast(t.done({ n: starts.length }));
   }
 

@@ -5,7 +5,18 @@ import { format } from '../../i18n';
 import { teams as text } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { Segmented } from '../../ui/Segmented';
-import { api, ApiError, body, newKey, useHunt, useNow, useQuery, type Schemas } from '../data';
+import {
+  api,
+  ApiError,
+  body,
+  LONG_TIMEOUT,
+  newKey,
+  useHunt,
+  useNow,
+  useQuery,
+  withTimeout,
+  type Schemas,
+} from '../data';
 import { Checkbox, FormDialog, NumberInput, toast } from '../ui';
 import { MINUTE, shiftFor, startProblem, timeOf, type Move } from './starts';
 
@@ -41,7 +52,8 @@ export function useShift(distance: (first: number) => number) {
   const apply = () =>
     send(async (key) => {
       const params = { path, header: { 'Idempotency-Key': key } };
-      if (duration) await api.POST('/v1/hunts/{hunt}/teams:shift', { params, body: { by: duration } });
+      const request = { params, body: { by: duration }, ...withTimeout(LONG_TIMEOUT) };
+      if (duration) await api.POST('/v1/hunts/{hunt}/teams:shift', request);
     });
   const loading = !starts && !query.error;
   return { loading, starts, by, duration, wanted, setWanted, locked: !!doubtful, send, apply };
