@@ -187,6 +187,7 @@ func (p *Parts) buildDataPlane(ctx context.Context) (err error) {
 		Locator:      locator,
 		Member:       p.Book.Allows,
 		Logger:       p.log,
+		Patience:     p.Clock.Patience.Extra,
 		Forwarded:    p.Config.Events.Forwarded,
 		Unresponsive: p.Config.Events.Unresponsive,
 	})
@@ -529,6 +530,7 @@ func (p *Parts) raftConfig(name string) raftgroup.Config {
 		Trailing:   p.Config.Trailing,
 		Now:        p.Clock.Now,
 		Phase:      p.Config.Phase,
+		Overloaded: p.Clock.Patience.Overloaded,
 		Logger:     p.log,
 		Fatal:      p.Config.Fatal,
 		PurgeDelay: p.Config.PurgeDelay,

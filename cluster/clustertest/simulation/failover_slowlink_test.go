@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/internal/raftgroup"
+	"cairn/fsm/controller/table"
 )
 
 // leadsAnything reports whether node i leads a partition or the controller.
@@ -42,7 +43,7 @@ func TestSlowLink(t *testing.T) {
 		{3, true, 40 * time.Millisecond, 10},
 		{5, false, 40 * time.Millisecond, 10},
 		{5, true, 150 * time.Millisecond, 10},
-		{5, false, 300 * time.Millisecond, 15}, // a round trip exceeds the timeout of a heartbeat
+		{5, false, 300 * time.Millisecond, 15}, // a round trip exceeds the interval of heartbeats
 	} {
 		t.Run(fmt.Sprint(tt), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -80,15 +81,7 @@ func TestEvenlySlowLinks(t *testing.T) {
 				})
 				defer s.close()
 				time.Sleep(20 * time.Second)
-				terms := func() (sum uint64) {
-					for _, sn := range s.nodes {
-						for _, g := range sn.node.Replicas.Groups() {
-							sum += g.Term()
-						}
-					}
-					return sum
-				}
-				before := terms()
+				before := s.sumOfTerms()
 				s.net.mu.Lock()
 				for i, from := range s.nodes {
 					for j, to := range s.nodes {
@@ -99,10 +92,72 @@ func TestEvenlySlowLinks(t *testing.T) {
 				}
 				s.net.mu.Unlock()
 				s.requireNoneBarred(30 * time.Second)
-				if after := terms(); after != before {
+				if after := s.sumOfTerms(); after != before {
 					t.Errorf("the sum of all terms rose from %d to %d", before, after)
 				}
 			})
 		})
 	}
+}
+
+// TestSaturatedCluster has all nodes wait so long for a CPU that a call takes more than the timeouts of an idle node.
+// No node may take another for dead or stop serving, and one that really dies must still be noticed.
+func TestSaturatedCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const nodes, wait = 7, 400 * time.Millisecond
+		s := newSimOf(t, nodes, nodes)
+		defer s.close()
+		time.Sleep(20 * time.Second)
+		before := s.sumOfTerms()
+
+		s.net.mu.Lock()
+		for _, from := range s.nodes {
+			for _, to := range s.nodes {
+				s.net.linkDelay[[2]string{from.name, to.name}] = wait
+			}
+		}
+		s.net.mu.Unlock()
+		second := func() {
+			for _, sn := range s.nodes {
+				sn.node.Clock.Patience.Record(wait)
+			}
+			time.Sleep(time.Second)
+		}
+
+		leader := s.nodes[s.controllerLeader()].node
+		follower := s.nodes[(s.controllerLeader()+1)%nodes]
+		sentBefore, _ := follower.node.Heartbeats.Counts()
+		const seconds = 60
+		for i := range seconds {
+			second()
+			for _, sn := range s.nodes {
+				if missing, open := unready(sn.node), sn.node.Router.Breakers().Count(); len(missing)+open > 0 {
+					t.Fatalf("after %d s, %s fails the checks %v and has %d open breakers", i, sn.name, missing, open)
+				}
+			}
+		}
+		if after := s.sumOfTerms(); after != before {
+			t.Errorf("the sum of all terms rose from %d to %d", before, after)
+		}
+		if sent, _ := follower.node.Heartbeats.Counts(); sent-sentBefore > seconds*3/4 {
+			t.Errorf("an overloaded leader got %d heartbeats from a node in %d s", sent-sentBefore, seconds)
+		}
+
+		s.net.isolate(follower.name, true)
+		for range 12 {
+			second()
+		}
+		if m, _ := leader.Meta.State().Member(follower.node.Router.Self()); m.State != table.Down {
+			t.Errorf("a dead node is %v", m.State)
+		}
+	})
+}
+
+func (s *sim) sumOfTerms() (sum uint64) {
+	for _, sn := range s.nodes {
+		for _, g := range sn.node.Replicas.Groups() {
+			sum += g.Term()
+		}
+	}
+	return sum
 }

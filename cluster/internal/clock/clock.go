@@ -39,6 +39,8 @@ const (
 // Clock is a wall clock that filters jumps and corrects a known offset. It is safe for
 // concurrent use.
 type Clock struct {
+	Patience Patience
+
 	wall      func() time.Time
 	suspended func() time.Duration // suspendedTime, except in tests
 	phase     time.Duration

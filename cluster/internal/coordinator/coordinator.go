@@ -97,7 +97,7 @@ func New(conf Config) *Coordinator {
 		conf:     conf,
 		started:  time.Now(),
 		received: map[fsm.NodeID]arrival{},
-		monitor:  &monitor{self: conf.Router.Self(), meta: conf.Meta, log: conf.Log},
+		monitor:  &monitor{self: conf.Router.Self(), meta: conf.Meta, log: conf.Log, patience: &conf.Clock.Patience},
 		splits:   &splitter{split: conf.Split, done: conf.DidSplit, log: conf.Log},
 	}
 
@@ -183,6 +183,7 @@ func (c *Coordinator) Record(m *heartbeat.Message) (heartbeat.Response, error) {
 	resp := c.monitor.record(m, now)
 	resp.Node = c.conf.Router.Self()
 	resp.Clock = fsm.TimeOf(c.conf.Clock.Wall())
+	resp.Overloaded = c.conf.Clock.Patience.Overloaded()
 	resp.Lost = c.lost
 	resp.Rates = c.rates
 	resp.History = c.conf.History.Missing(m.History)

@@ -97,7 +97,7 @@ func (c *Coordinator) depose(ctx context.Context, silent fsm.NodeID) {
 // without the majority one broken link would depose a healthy leader.
 func (c *Coordinator) checkLeader(ctx context.Context) {
 	// Together with the poll's timeout, this equals the silence that makes any other node suspect.
-	threshold := c.conf.RaftHeartbeat / 2
+	threshold := c.conf.RaftHeartbeat/2 + c.conf.Clock.Patience.Extra()
 	g := c.conf.Meta.Raft()
 	silent := g.Leader().Node
 	if silent == "" || g.SinceLeaderContact() < threshold || c.conf.Leadership.Draining() {

@@ -34,6 +34,8 @@ type monitor struct {
 	meta *meta.Group
 	log  *slog.Logger
 
+	patience *clock.Patience
+
 	mu sync.Mutex
 	observations
 }
@@ -89,6 +91,7 @@ func (m *monitor) check(st *controller.State, now time.Time) (v health.Result, d
 		}
 	}
 	m.updateResponses(st, now)
+	m.detector.SetPatience(m.patience.Extra())
 	v = m.detector.Check(members, now)
 
 	if m.selfUnreachable(st, v, now) {
@@ -227,7 +230,7 @@ func (m *monitor) record(msg *heartbeat.Message, now time.Time) heartbeat.Respon
 
 	// A node behind a wrong address or a firewall can send heartbeats, but receives no appends. It cannot
 	// serve, so its heartbeat does not count and it is treated as silent.
-	if at, known := m.lastResponse[id]; known && now.Sub(at) >= heartbeat.MaxAge {
+	if at, known := m.lastResponse[id]; known && now.Sub(at) >= heartbeat.MaxAge+m.patience.Extra() {
 		return heartbeat.Response{Unreachable: true}
 	}
 	m.detector.RecordHeartbeat(id, now)

@@ -54,6 +54,7 @@ type Detector struct {
 	conf      Config
 	start     time.Time
 	lastCheck time.Time
+	patience  time.Duration
 	nodes     map[fsm.NodeID]*node
 }
 
@@ -116,7 +117,7 @@ func (d *Detector) RecordHeartbeat(id fsm.NodeID, now time.Time) {
 // sendsHeartbeats reports whether a node is in a run of heartbeats, which a gap of SuspectAfter or a
 // failure ends.
 func (d *Detector) sendsHeartbeats(n *node, now time.Time) bool {
-	return n.hasHeartbeat && !n.upSince.IsZero() && now.Sub(n.lastSeen) < d.conf.SuspectAfter
+	return n.hasHeartbeat && !n.upSince.IsZero() && d.silence(n, now) < d.conf.SuspectAfter
 }
 
 // Member is a node's status as recorded in the controller's log.
@@ -148,7 +149,7 @@ func (d *Detector) Check(members []Member, now time.Time) Result {
 
 		// Each case compares with the status in the log. A change is thus reported on every call until
 		// it is committed, which retries a proposal that was lost.
-		silence := now.Sub(n.lastSeen)
+		silence := d.silence(n, now)
 		switch {
 		case !m.Down && silence >= d.conf.DownAfter:
 			v.Down = append(v.Down, m.ID)
@@ -173,12 +174,20 @@ func (d *Detector) Check(members []Member, now time.Time) Result {
 	return v
 }
 
+// SetPatience extends Config.SuspectAfter and Config.DownAfter by extra; see clock.Patience.
+func (d *Detector) SetPatience(extra time.Duration) { d.patience = extra }
+
+// silence returns the part of a node's silence that counts against it.
+func (d *Detector) silence(n *node, now time.Time) time.Duration {
+	return now.Sub(n.lastSeen) - d.patience
+}
+
 // State returns a node's state at now. A node can be Down before the log records it.
 func (d *Detector) State(id fsm.NodeID, now time.Time) State {
 	switch n := d.node(id, now); {
-	case n.down || now.Sub(n.lastSeen) >= d.conf.DownAfter:
+	case n.down || d.silence(n, now) >= d.conf.DownAfter:
 		return Down
-	case now.Sub(n.lastSeen) >= d.conf.SuspectAfter:
+	case d.silence(n, now) >= d.conf.SuspectAfter:
 		return Suspect
 	default:
 		return Alive
@@ -190,7 +199,7 @@ func (d *Detector) State(id fsm.NodeID, now time.Time) State {
 func (d *Detector) Dead(id fsm.NodeID, downFor time.Duration, now time.Time, timeout time.Duration) bool {
 	// A node that has returned stays down in the log until it has recovered. It still has its replicas.
 	silence := now.Sub(d.node(id, now).lastSeen)
-	stillSilent := silence >= d.conf.SuspectAfter
+	stillSilent := silence >= d.conf.SuspectAfter+d.patience
 
 	// downFor is too short if the clocks have been set back since the log entry was written, so the
 	// silence that this detector observed counts too.

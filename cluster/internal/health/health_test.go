@@ -87,6 +87,20 @@ func TestSilenceAndReturn(t *testing.T) {
 	}
 }
 
+// TestPatience checks that a late detector waits longer, and accepts a return with wider gaps between heartbeats.
+func TestPatience(t *testing.T) {
+	s := newScenario("a", "b")
+	s.d.SetPatience(2 * time.Second)
+	s.advance(10*time.Second, "a", "b")
+	s.advance(8*time.Second, "a")
+	s.want(t, "13.5s suspects [b]", "17s b down", "17.1s suspects []")
+	for range 2 {
+		s.advance(500*time.Millisecond, "a", "b")
+		s.advance(2*time.Second, "a")
+	}
+	s.want(t, "21s b up")
+}
+
 // TestGrace checks that a new leader gives nodes time to find it.
 func TestGrace(t *testing.T) {
 	s := newScenario("a", "b")

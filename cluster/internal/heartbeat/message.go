@@ -209,6 +209,8 @@ type Response struct {
 	History []history.Point `cbor:"231,keyasint,omitempty"`
 	// Uptimes has the uptimes of up to UptimesPerResponse other nodes, which are chosen at random.
 	Uptimes map[fsm.NodeID]Uptime `cbor:"240,keyasint,omitempty"`
+	// Overloaded is set if the leader lacks the CPU time for the usual heartbeats; see clock.Patience.Overloaded.
+	Overloaded bool `cbor:"10,keyasint,omitempty"`
 }
 
 // ClockOff reports whether the sender's clock exceeds the allowed skew.

@@ -98,7 +98,8 @@ const minMeasured = time.Microsecond
 // stallInterval is short compared with the stalls that matter, and long enough to be cheap.
 const stallInterval = 125 * time.Millisecond
 
-func (m *stallMeter) run(ctx context.Context) {
+// run also measures patience, which saves that a timer of its own.
+func (m *stallMeter) run(ctx context.Context, patience *clock.Patience) {
 	for {
 		wait := clock.Next(stallInterval, 0)
 		due := time.Now().Add(wait)
@@ -106,6 +107,7 @@ func (m *stallMeter) run(ctx context.Context) {
 			return
 		}
 		m.add(time.Since(due))
+		patience.Measure()
 	}
 }
 

@@ -94,15 +94,24 @@ func NewSender(conf Config) *Sender {
 func (s *Sender) Run(ctx context.Context, warnings func() []condition.Warning) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { s.stall.run(ctx) })
+	wg.Go(func() { s.stall.run(ctx, &s.conf.Clock.Patience) })
 	wg.Go(func() { s.measureLinks(ctx) })
 
-	for s.conf.Clock.AwaitTick(ctx, Interval(s.conf.Meta.State())) {
+	for s.conf.Clock.AwaitTick(ctx, s.interval()) {
 		s.Send(ctx, warnings)
 	}
 }
 
-// Send sends one heartbeat, and waits up to one interval for the response. warnings is as in Run.
+// interval returns the time between two heartbeats, which is longer while the controller's leader is overloaded.
+func (s *Sender) interval() time.Duration {
+	interval := Interval(s.conf.Meta.State())
+	if s.LastResponse().Overloaded {
+		return clock.OverloadedSpacing * interval
+	}
+	return interval
+}
+
+// Send sends one heartbeat, and waits up to MaxAge for the response. warnings is as in Run.
 func (s *Sender) Send(ctx context.Context, warnings func() []condition.Warning) {
 	s.sending <- struct{}{}
 	defer func() { <-s.sending }()
@@ -111,8 +120,8 @@ func (s *Sender) Send(ctx context.Context, warnings func() []condition.Warning) 
 	s.last.Store(m)
 	defer s.updateFull(m.Space)
 
-	// A heartbeat is not worth waiting for longer than one interval, because the next heartbeat supersedes it.
-	ctx, cancel := context.WithTimeout(ctx, Interval(s.conf.Meta.State()))
+	// A node that gets no responses is not ready, so it must also get those of a slow leader.
+	ctx, cancel := context.WithTimeout(ctx, MaxAge)
 	defer cancel()
 	start := time.Now()
 	wall := s.conf.Clock.Wall()
@@ -183,6 +192,8 @@ func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
 	offset := wall.Add(trip / 2).Sub(resp.Clock.Std())
 	sample := clockSample{at: start.Add(trip), trip: trip, offset: offset}
 
+	precise := trip <= 2*clock.MaxSkew // the offset can be wrong by half of the round trip
+
 	s.conf.History.Append(resp.History)
 
 	s.mu.Lock()
@@ -208,7 +219,7 @@ func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
 
 		// A known offset normally stays, but it may be false. If the leader's clock jumps just after the third node has
 		// crashed, that node's last report outvotes this node. The offset ends when the two clocks agree again.
-		if resp.Node != s.conf.Router.Self() && offset.Abs() <= clock.MaxSkew {
+		if resp.Node != s.conf.Router.Self() && precise && offset.Abs() <= clock.MaxSkew {
 			s.conf.Clock.Correct(0)
 		}
 	}
@@ -224,7 +235,9 @@ func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
 
 	s.response = resp
 	s.respondedAt = sample.at
-	s.filter.add(resp.Node, sample)
+	if precise {
+		s.filter.add(resp.Node, sample)
+	}
 }
 
 // FullNodes returns the nodes whose disks are full. While the controller has no leader, it can list only this node. It

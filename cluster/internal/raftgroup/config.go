@@ -81,6 +81,8 @@ type Config struct {
 
 	// Phase shifts the node's ticks, at which heartbeats are sent; see clock.Next.
 	Phase time.Duration
+	// Overloaded, which may be nil, reports whether non-voters should get fewer heartbeats; see clock.Patience.
+	Overloaded func() bool
 	// Logger receives the library's log messages.
 	Logger *slog.Logger
 

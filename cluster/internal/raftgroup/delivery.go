@@ -77,9 +77,7 @@ func (g *Group) expedite(term uint64, follower string, index uint64) {
 // adds the entries that have arrived meanwhile. It does not delay an append that is full, has urgent entries, or goes
 // to a voter.
 func (g *Group) awaitBatch(to raft.ServerID, q *raft.AppendEntriesRequest) error {
-	newest, _ := g.fsm.configs.newest()
-	isNonvoter := func(s raft.Server) bool { return s.ID == to && s.Suffrage == raft.Nonvoter }
-	if !slices.ContainsFunc(newest.conf.Servers, isNonvoter) || len(q.Entries) >= maxEntries {
+	if !g.isNonvoter(to) || len(q.Entries) >= maxEntries {
 		return nil
 	}
 
@@ -97,6 +95,13 @@ func (g *Group) awaitBatch(to raft.ServerID, q *raft.AppendEntriesRequest) error
 		return nil
 	}
 	return g.deferAppend(q, wait, release)
+}
+
+func (g *Group) isNonvoter(id raft.ServerID) bool {
+	newest, _ := g.fsm.configs.newest()
+	return slices.ContainsFunc(newest.conf.Servers, func(s raft.Server) bool {
+		return s.ID == id && s.Suffrage == raft.Nonvoter
+	})
 }
 
 // sendCommitNotice sends the commit index, in the background, to a follower that has entries which it does not know to

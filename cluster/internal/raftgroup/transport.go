@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"net"
 	"sync/atomic"
@@ -76,6 +77,8 @@ type Transport struct {
 	// See divergence.go. Both are nil without a Group.
 	describeLog func(term uint64, rejectedAt time.Time) (logCheck, error)
 	checkLog    func(leader fsm.NodeID, term uint64, check logCheck) error
+
+	spares func(to raft.ServerID) bool // reports whether a follower gets fewer heartbeats; may be nil
 
 	checkVoter func(context.Context, fsm.NodeID) error // see Config.CheckVoter
 
@@ -187,7 +190,7 @@ func (t *Transport) AppendEntries(
 ) error {
 	heartbeat := q.PrevLogEntry == 0 && len(q.Entries) == 0
 	if heartbeat {
-		t.awaitBeat(q.Term, string(to))
+		t.awaitBeat(q.Term, id, string(to))
 	} else if err := t.awaitAppend(id, q); err != nil {
 		return err
 	}
@@ -351,13 +354,19 @@ const beatsPerTimeout = 4
 // at random intervals of 10 to 20% of the heartbeat timeout; aligning them lets the heartbeats,
 // and their responses, share a network write. A follower that has not responded for an interval
 // gets its heartbeat immediately, so that it learns of a new leader quickly.
-func (t *Transport) awaitBeat(term uint64, to string) {
+func (t *Transport) awaitBeat(term uint64, id raft.ServerID, to string) {
 	now := t.now()
 	if t.beat <= 0 || now.Sub(t.progress.Peer(term, to).LastResponse) >= t.beat {
 		return
 	}
 
-	beat := time.NewTimer(clock.Next(t.beat, t.phase))
+	interval, phase := t.beat, t.phase
+	if t.spares != nil && t.spares(id) {
+		// The followers take turns, because the heartbeats to all of them at once would delay those of the voters.
+		interval *= clock.OverloadedSpacing
+		phase += time.Duration(crc32.ChecksumIEEE([]byte(to))%clock.OverloadedSpacing) * t.beat
+	}
+	beat := time.NewTimer(clock.Next(interval, phase))
 	defer beat.Stop()
 	select {
 	case <-beat.C:

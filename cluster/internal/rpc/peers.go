@@ -55,6 +55,7 @@ func (r *Router) newBreakers(ctx context.Context) *breaker.Set {
 		Failed:    Unresponsive,
 		Throttled: throttled,
 		Member:    r.conf.Member,
+		Patience:  r.conf.Patience,
 		Opened:    opened,
 		Closed:    func(id fsm.NodeID) { log.Info("member responds again; circuit breaker closed", "member", id) },
 	})
@@ -64,10 +65,10 @@ func (r *Router) newBreakers(ctx context.Context) *breaker.Set {
 func (r *Router) Breakers() *breaker.Set { return r.breakers }
 
 // callRemote sends a call's Method and Body to another node, once, and passes the response to the call's Decode. The
-// call ends after AttemptTimeout. If the node's circuit breaker is open, because it has stopped responding, nothing is
-// sent and the error is breaker.ErrOpen.
+// call ends after AttemptTimeout and Config.Patience. If the node's circuit breaker is open, because it has stopped
+// responding, nothing is sent and the error is breaker.ErrOpen.
 func (r *Router) callRemote(ctx context.Context, group uint32, to fsm.NodeID, c Call) error {
-	err := r.breakers.Do(ctx, to, AttemptTimeout, func(ctx context.Context) error {
+	err := r.breakers.Do(ctx, to, AttemptTimeout+r.conf.Patience(), func(ctx context.Context) error {
 		body, err := r.conf.Link.Call(ctx, to, uint8(c.Method), group, c.Body)
 		if err != nil {
 			return err

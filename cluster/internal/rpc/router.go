@@ -60,6 +60,8 @@ type Config struct {
 	// Member reports whether a node is still a member. The circuit breaker forgets a node that is not.
 	Member func(fsm.NodeID) bool
 	Logger *slog.Logger
+	// Patience returns the time by which this node extends its timeouts; see clock.Patience.
+	Patience func() time.Duration
 	// Forwarded is called after each attempt that was addressed to a partition's replica on another node. Its argument
 	// is an element of ForwardResults.
 	Forwarded func(result string)

@@ -22,8 +22,9 @@ func newNetwork(t *testing.T, nodes ...fsm.NodeID) network {
 	for _, id := range nodes {
 		net[id] = NewRouter(t.Context(), Config{
 			Self: id, Link: testLink{net, id}, Locator: candidates(nodes),
-			Member: func(fsm.NodeID) bool { return true },
-			Logger: slog.New(slog.DiscardHandler), Forwarded: func(string) {}, Unresponsive: func() {},
+			Member:   func(fsm.NodeID) bool { return true },
+			Patience: func() time.Duration { return 0 },
+			Logger:   slog.New(slog.DiscardHandler), Forwarded: func(string) {}, Unresponsive: func() {},
 		})
 		t.Cleanup(net[id].Wait)
 	}

@@ -53,6 +53,8 @@ type Config struct {
 	// Member reports whether a node is still a member of the cluster. The Set stops probing a node that is not, and
 	// forgets it. By default, every node is a member.
 	Member func(node fsm.NodeID) bool
+	// Patience returns a time that is added to SuspectAfter and to the timeouts of probes. By default, it is 0.
+	Patience func() time.Duration
 	// Opened and Closed are called when a node's breaker opens and closes. They must not block.
 	Opened, Closed func(node fsm.NodeID)
 }
@@ -66,6 +68,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Member == nil {
 		c.Member = func(fsm.NodeID) bool { return true }
+	}
+	if c.Patience == nil {
+		c.Patience = func() time.Duration { return 0 }
 	}
 	if c.Opened == nil {
 		c.Opened = func(fsm.NodeID) {}
@@ -221,7 +226,7 @@ func (s *Set) checkSilence(n *node) {
 	if s.closed || len(n.calls) == 0 {
 		return
 	}
-	wait := SuspectAfter - time.Since(n.silentSince)
+	wait := SuspectAfter + s.conf.Patience() - time.Since(n.silentSince)
 	if wait <= 0 {
 		s.markSuspect(n)
 		wait = SuspectAfter
@@ -286,7 +291,7 @@ func (s *Set) probe(n *node) {
 // probeOnce sends one probe and reports whether the node responded. If so, it sends the probe's latency to responses,
 // unless that channel is full.
 func (s *Set) probeOnce(ctx context.Context, n *node, responses chan<- time.Duration) bool {
-	ctx, cancel := context.WithTimeout(ctx, maxProbeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, maxProbeTimeout+s.conf.Patience())
 	defer cancel()
 	sent := time.Now()
 	if s.conf.Probe(ctx, n.id) != nil {
@@ -337,7 +342,7 @@ func (s *Set) recordProbeLatency(n *node, took time.Duration) {
 func (s *Set) probeTimeout(n *node) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return min(max(ProbeTimeout, 2*n.probeLatency), maxProbeTimeout)
+	return min(max(ProbeTimeout, 2*n.probeLatency), maxProbeTimeout) + s.conf.Patience()
 }
 
 // open handles the failure of the probe that was sent at the time sent. It opens the breaker, cancels the calls in

@@ -93,6 +93,19 @@ func with(t *testing.T, test func(t *testing.T, s *Set, p *peer)) {
 
 const limit = 3 * time.Second
 
+// TestPatience checks that a late caller waits longer for a response, and then for that to its probe.
+func TestPatience(t *testing.T) {
+	with(t, func(t *testing.T, s *Set, p *peer) {
+		s.conf.Patience = func() time.Duration { return time.Second }
+		p.set(func(p *peer) { p.hung = true })
+		_ = s.Do(t.Context(), "n", time.Minute, p.call)
+		synctest.Wait()
+		if _, log := p.seen(); !slices.Equal(log, []string{"open at 3s"}) {
+			t.Errorf("got %q", log)
+		}
+	})
+}
+
 // TestHang checks that calls to a hung node are canceled within a second, that later calls are not
 // sent, and that the breaker closes when the node recovers.
 func TestHang(t *testing.T) {
