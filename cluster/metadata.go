@@ -72,7 +72,7 @@ func (m *metadata) chooseHomes(cmd *catalog.CreateHunt) {
 	// A hunt that is scheduled for next month will compete with the hunts of that day.
 	upcoming := st.Upcoming(max(m.Now(), cmd.Listing.Starts))
 	cmd.HomesAt = st.NextHunt()
-	cmd.Homes = placement.Homes(st.Partitions(), rates, upcoming, uint64(cmd.HomesAt-1))
+	cmd.Homes = placement.Homes(st.Partitions(), rates, upcoming, uint64(cmd.HomesAt-1), m.Raft().Leader().Node)
 }
 
 // documents rejects a new document while the controller is out of space, before anything is written.

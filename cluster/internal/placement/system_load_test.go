@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -179,12 +180,19 @@ func TestHomes(t *testing.T) {
 		"upcoming hunts":              {nil, []int{2, 1}, []fsm.PartitionID{2, 5, 4, 1}},
 		"both":                        {[]float64{0, 0, 500}, []int{3}, []fsm.PartitionID{1, 4, 3, 0}},
 	} {
-		if got := Homes(rows, tt.rate, tt.upcoming, 0); !slices.Equal(got, tt.want) {
+		if got := Homes(rows, tt.rate, tt.upcoming, 0, "a"); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %v, want %v", name, got, tt.want)
 		}
 	}
 
-	if got := Homes(rows, nil, nil, 10); !slices.Equal(got, []fsm.PartitionID{4, 5, 0, 1}) {
+	if got := Homes(rows, nil, nil, 10, "a"); !slices.Equal(got, []fsm.PartitionID{4, 5, 0, 1}) {
 		t.Errorf("the eleventh hunt of an idle cluster: got %v", got)
+	}
+
+	for i := len(rows); i < 50; i++ {
+		rows = append(rows, table.Partition{ID: fsm.PartitionID(i), Preferred: fsm.NodeID(fmt.Sprint("n", i))})
+	}
+	if got := Homes(rows, nil, nil, 0, "a"); slices.Contains(got, 0) || slices.Contains(got, 3) {
+		t.Errorf("in a large cluster, the controller's leader leads one of %v", got)
 	}
 }
