@@ -175,6 +175,11 @@ func (e *nodeEngine) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []
 	return e.client.Aggregate(ctx, hunt, request)
 }
 
+func (e *nodeEngine) Relay(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error) {
+	defer admission.Pause(ctx).Resume()
+	return e.client.Relay(ctx, hunt, request)
+}
+
 func (e *nodeEngine) Go(ctx context.Context, hunt fsm.HuntID, task func(context.Context)) {
 	e.tasks.Go(ctx, func(ctx context.Context) {
 		engine.Completes(e.log, hunt, func() { engine.RunTask(ctx, e, hunt, task) })

@@ -21,6 +21,7 @@ package engine
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"cairn/cluster/admission"
@@ -64,6 +65,23 @@ func BarrierOf(ctx context.Context) *Barrier {
 		return b
 	}
 	return new(Barrier)
+}
+
+type scatterBarriersKey struct{}
+
+// WithScatterBarriers is WithBarrier for consecutive calls of Engine.Scatter.
+func WithScatterBarriers(ctx context.Context) context.Context {
+	return context.WithValue(ctx, scatterBarriersKey{}, new(sync.Map))
+}
+
+// ScatterBarrierOf returns the barrier of a context for one partition, or a new one if it has none.
+func ScatterBarrierOf(ctx context.Context, id fsm.PartitionID) *Barrier {
+	b := &Barrier{Partition: id}
+	if all, ok := ctx.Value(scatterBarriersKey{}).(*sync.Map); ok {
+		known, _ := all.LoadOrStore(id, b)
+		return known.(*Barrier)
+	}
+	return b
 }
 
 // Staleness is an upper bound on the age of the state that served a read. It
@@ -134,6 +152,9 @@ type Engine interface {
 	// idempotent, because it is repeated if the leader changes. Two nodes may briefly both
 	// act as the aggregator.
 	Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error)
+	// Relay is Aggregate on another node than the aggregator. Of N nodes, about the square root of N share that
+	// relay, which is the leader of a partition.
+	Relay(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error)
 	// Subscribe returns a subscription without topics. Unless only is 0, it omits the changes
 	// that have none of these tags, and all deltas. Calls of handle are sequential for each partition
 	// and concurrent otherwise. If one panics, all topics of that partition get a gap.
@@ -245,8 +266,8 @@ type Hooks interface {
 	// Query evaluates a query, in one or more calls of view, and in a turn of the hunt's tenant. If it returns a
 	// partition.UnloadedError, the engine loads that hunt and calls it again.
 	Query(ctx context.Context, view ViewFunc, query []byte) ([]byte, error)
-	// Aggregate serves a call of Engine.Aggregate, in a turn of the hunt's tenant. ctx also ends when the node stops
-	// leading.
+	// Aggregate serves a call of Engine.Aggregate or Engine.Relay, in a turn of the hunt's tenant. ctx also ends when
+	// the node stops leading.
 	Aggregate(ctx context.Context, request []byte) ([]byte, error)
 	// Rules returns the encoded current rules of a hunt, or nil if there are
 	// none. Salvage uses them when the entry that installed the hunt is lost.

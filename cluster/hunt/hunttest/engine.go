@@ -406,6 +406,11 @@ func (e *Engine) Aggregate(ctx context.Context, _ fsm.HuntRef, request []byte) (
 	return e.hooks.Aggregate(ctx, request)
 }
 
+// Relay implements engine.Engine.
+func (e *Engine) Relay(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error) {
+	return e.Aggregate(ctx, hunt, request)
+}
+
 func (e *Engine) read(
 	ctx context.Context, c engine.Consistency, query []byte,
 ) (resp []byte, age engine.Staleness, err error) {

@@ -9,10 +9,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fxamacker/cbor/v2"
+
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/internal/aggregate"
+	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -26,12 +30,22 @@ type standingsRequest struct {
 	ExtraAge time.Duration `cbor:"3,keyasint,omitempty"` // by which the round may be older than cache.MaxAge
 }
 
+func (r standingsRequest) maxAge() time.Duration { return cache.MaxAge + r.ExtraAge }
+
 type standingsResponse struct {
-	Delta delta         `cbor:"1,keyasint,omitempty"`
-	Age   time.Duration `cbor:"2,keyasint,omitempty"` // see cache.Recent.Serve
-	Mark  changeMark    `cbor:"3,keyasint,omitempty"`
+	Delta cbor.RawMessage `cbor:"1,keyasint,omitempty"` // a delta, which a relay need not decode
+	Age   time.Duration   `cbor:"2,keyasint,omitempty"` // see cache.Recent.Serve
+	Mark  changeMark      `cbor:"3,keyasint,omitempty"`
 
 	staleness engine.Staleness `cbor:"-"` // of the partitions' replicas
+}
+
+// ContentAge and WithAge implement aggregate.Aged.
+func (r standingsResponse) ContentAge() time.Duration { return r.Age }
+
+func (r standingsResponse) WithAge(age time.Duration) aggregate.Aged {
+	r.Age = age
+	return r
 }
 
 // merged is the result of one round of reads. Later rounds continue its log.
@@ -47,7 +61,7 @@ func (s *Snapshots) serve(
 	ctx context.Context, h *compiled.Hunt, req standingsRequest, c engine.Consistency,
 ) (standingsResponse, error) {
 	key := stateKey{h.Incarnation, req.Cutoff, c == engine.Stale}
-	round := func(ctx context.Context) (m merged, _ error) {
+	round := func(ctx context.Context) (m merged, _ time.Duration, _ error) {
 		asked := time.Now()
 		err := s.aggregations.Update(ctx, h.Incarnation, req.Cutoff, key.stale, func(a *aggregation) (int, error) {
 			// A round can be requested each second, and rounds run one at a time. If they take longer than a second,
@@ -74,7 +88,7 @@ func (s *Snapshots) serve(
 			}
 			return a.size(), err
 		})
-		return m, err
+		return m, 0, err
 	}
 
 	m, age, err := s.rounds.Serve(ctx, s.huntCache.Holder(h.ID), fetchKey{key, h.Version, req.ExtraAge}, round)
@@ -82,13 +96,7 @@ func (s *Snapshots) serve(
 		return standingsResponse{}, err
 	}
 
-	resp := standingsResponse{Age: age, Mark: m.mark, staleness: m.staleness}
-	if key.stale { // the response stays on this node
-		resp.Delta = m.log.since(req.From)
-	} else {
-		resp.Delta = m.log.encodedSince(req.From)
-	}
-	return resp, nil
+	return standingsResponse{Delta: m.log.encodedSince(req.From), Age: age, Mark: m.mark, staleness: m.staleness}, nil
 }
 
 // aggregation merges the standings of a hunt's partitions, as of one cutoff.

@@ -80,6 +80,7 @@ func (s *Service) Progress(
 	clues := max(len(doc.Clues), 1)
 	limit = min(limit, MaxProgressTeams, MaxProgressCells/clues)
 
+	ctx = engine.WithScatterBarriers(ctx)
 	out := &Progress{At: s.meta.Now()}
 	keys, age, err := scanProgress(ctx, s.engine, session.Ref(), f, limit+1, c, out)
 	if err != nil {

@@ -57,21 +57,6 @@ type delta struct {
 	Rows    []view.Row   `cbor:"3,keyasint,omitempty"`
 	Removed []fsm.TeamID `cbor:"4,keyasint,omitempty"`
 	Summary *summary     `cbor:"5,keyasint,omitempty"` // nil if it is unchanged
-
-	encoded []byte `cbor:"-"` // if set, it replaces all other fields; see rowLog.encodedSince
-}
-
-// MarshalCBOR implements cbor.Marshaler.
-func (d *delta) MarshalCBOR() ([]byte, error) {
-	if d.encoded != nil {
-		return d.encoded, nil
-	}
-	return d.encode(), nil
-}
-
-func (d *delta) encode() []byte {
-	type fields delta // without MarshalCBOR
-	return wire.Marshal((*fields)(d))
 }
 
 // rowLog holds rows in the order of their last change. It is safe for concurrent use, and the zero value is empty.
@@ -210,21 +195,21 @@ func (l *rowLog) since(from position) delta {
 	return l.collect(from)
 }
 
-// encodedSince is like since, but the delta can only be sent. The nodes that follow a hunt ask in step, so a changed
-// row is encoded once and not for each node.
-func (l *rowLog) encodedSince(from position) delta {
+// encodedSince returns the encoding of since. The nodes that follow a hunt ask in step, so a changed row is encoded
+// once and not for each node.
+func (l *rowLog) encodedSince(from position) []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
 	encoded, known := l.encoded[from]
 	if !known {
-		encoded = new(l.collect(from)).encode()
+		encoded = wire.Marshal(l.collect(from))
 		if l.encoded != nil && len(l.encoded) < maxEncodedDeltas {
 			l.encoded[from] = encoded
 			time.AfterFunc(maxRefreshInterval, func() { l.dropEncoded(from) }) // size does not count it
 		}
 	}
-	return delta{encoded: encoded}
+	return encoded
 }
 
 func (l *rowLog) dropEncoded(from position) {

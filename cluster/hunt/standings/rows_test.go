@@ -123,10 +123,12 @@ func TestDeltaIsEncodedOnce(t *testing.T) {
 		log.replace(new(summary), allRows(slices.Values([]*view.Row{testRow(1, score, "Red")})))
 
 		first, second := log.encodedSince(position{}), log.encodedSince(position{})
-		if &first.encoded[0] != &second.encoded[0] {
+		if &first[0] != &second[0] {
 			t.Error("the delta was encoded twice")
 		}
-		var got standingsResponse
+		var got struct { // the form in which 2.1.0 reads a response
+			Delta delta `cbor:"1,keyasint,omitempty"`
+		}
 		err := wire.Unmarshal(wire.Marshal(&standingsResponse{Delta: second}), &got)
 		if want := log.since(position{}); err != nil || !reflect.DeepEqual(got.Delta, want) {
 			t.Errorf("got %+v, %v; want %+v", got.Delta, err, want)

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
+	"cairn/fsm/wire"
 )
 
 const (
@@ -81,7 +82,9 @@ func NewSnapshots(
 		fetches:      cache.NewRecentByKey[fetchKey, *fetched](e.Go, rejected, fetchKey.maxAge, fetchKey.follows),
 		copies:       cache.NewStates[bool, localCopy](hunts.Memory()),
 	}
-	s.callStandings = aggregate.NewMethod(server, aggregate.IDStandings, s.server(engine.Default))
+	s.callStandings = aggregate.NewRelayedMethod(
+		server, aggregate.IDStandings, s.server(engine.Default), standingsRequest.maxAge,
+	)
 	s.callChange = aggregate.NewMethod(server, aggregate.IDChange, s.watches.await)
 	return s
 }
@@ -197,9 +200,12 @@ func (s *Snapshots) fetch(
 
 		began := time.Now()
 		var resp standingsResponse
-		err := c.sync(func(from position) (_ delta, err error) {
+		err := c.sync(func(from position) (d delta, err error) {
 			resp, err = call(ctx, h, standingsRequest{Cutoff: key.cutoff, From: from, ExtraAge: key.extraAge})
-			return resp.Delta, err
+			if err == nil {
+				err = wire.Unmarshal(resp.Delta, &d)
+			}
+			return d, err
 		}, c.order.move)
 		if err != nil {
 			return c.totalSize(), err

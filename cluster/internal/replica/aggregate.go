@@ -2,14 +2,17 @@ package replica
 
 import (
 	"context"
+	"math"
+	"slices"
 
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
+	"cairn/fsm/controller/table"
 	"cairn/fsm/partition"
 )
 
 type aggregateRequest struct {
-	Home fsm.Slot `cbor:"1,keyasint,omitempty"`
+	Home fsm.Slot `cbor:"1,keyasint,omitempty"` // the hunt's, or a slot of its relay
 	Body []byte   `cbor:"2,keyasint,omitempty"`
 
 	Hunt fsm.HuntRef `cbor:"175,keyasint,omitempty"`
@@ -28,7 +31,27 @@ var aggregateMethod = rpc.Method[aggregateRequest, aggregateResponse]{ID: rpc.ID
 // the request to that aggregator, which is the leader of the partition with the hunt's home slot, and returns the
 // response of Hooks.Aggregate there. The request is repeated if the leader changes, so it must be idempotent.
 func (c *Client) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error) {
-	req := aggregateRequest{Home: c.set.conf.Meta.State().Layout(hunt).Home, Body: request, Hunt: hunt}
+	return c.aggregateAt(ctx, aggregateRequest{Home: c.set.conf.Meta.State().Layout(hunt).Home, Body: request, Hunt: hunt})
+}
+
+// Relay implements engine.Engine.Relay.
+func (c *Client) Relay(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error) {
+	st := c.set.conf.Meta.State()
+	members, rows := st.Members(), st.Partitions()
+	self := max(slices.IndexFunc(members, func(m table.Member) bool { return m.ID == c.router.Self() }), 0)
+	relay := relayOf(self, len(members), int(st.PartitionOf(st.Layout(hunt).Home)), len(rows))
+	return c.aggregateAt(ctx, aggregateRequest{Home: rows[relay].Range.First, Body: request, Hunt: hunt})
+}
+
+// relayOf returns the partition whose leader is the relay of the node with an index. The relays are spread evenly over
+// the partitions after the hunt's home, so that hunts have different ones.
+func relayOf(node, nodes, home, partitions int) int {
+	relays := max(int(math.Sqrt(float64(nodes))), 1)
+	return (home + 1 + node%relays*(partitions-1)/relays) % partitions
+}
+
+// aggregateAt sends a request to the leader of the partition with the slot req.Home.
+func (c *Client) aggregateAt(ctx context.Context, req aggregateRequest) ([]byte, error) {
 	group := rpc.GroupOf(c.Locate(req.Home).ID)
 
 	var resp aggregateResponse

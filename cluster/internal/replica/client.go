@@ -103,11 +103,13 @@ func (c *Client) Scatter(
 func (c *Client) reader(
 	ctx context.Context, id fsm.PartitionID, consistency engine.Consistency, req queryRequest,
 ) engine.ReadFunc {
+	barrier := engine.ScatterBarrierOf(ctx, id)
 	return func(query []byte) ([]byte, engine.Staleness, error) {
 		req.Body = query
+		req.After = barrier.Index
 		resp, err := c.read(ctx, rpc.GroupOf(id), consistency, req)
 		if err == nil {
-			req.After = resp.Index
+			barrier.Index = resp.Index
 		}
 		return resp.Body, resp.Age, err
 	}

@@ -30,6 +30,7 @@ const (
 	// The limits of a node's work in a second. They are the same for both rates of guesses and both sizes.
 	maxWatchCalls   = 120
 	maxWatchChanges = live.MaxStaffEvents
+	maxWatchServed  = 12 // on the large cluster, whose aggregator would serve over 30 without relays
 
 	maxShownAge = 5 * time.Second
 )
@@ -63,6 +64,20 @@ func TestWatchingIsBounded(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestGridCostsOneBarrier requires that the two passes of a report of progress share each partition's read barrier.
+func TestGridCostsOneBarrier(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const nodes = 4
+		h := newSim(t, nodes).newWatchedHunt("town", watchedTeams)
+		h.close()
+		before := h.barriers()
+		_, err := client.Call(t.Context(), h.admin, rest.GetProgress, rest.ProgressParams{Hunt: "town", Limit: 50}, nil)
+		if got := h.barriers() - before; err != nil || got != nodes {
+			t.Errorf("%d barriers on %d partitions: %v", got, nodes, err)
+		}
+	})
 }
 
 // TestStaffGetEveryEvent checks where the bound ends: it applies neither to a small hunt, nor to a large hunt whose
@@ -103,6 +118,7 @@ func TestStaffGetEveryEvent(t *testing.T) {
 type watchWork struct {
 	calls   atomic.Int64 // reports of subscriptions, queries of partitions, and requests to it as an aggregator
 	changes atomic.Int64 // in those reports
+	served  atomic.Int64 // the requests to it as an aggregator or a relay
 }
 
 // countingEngine counts a node's watchWork.
@@ -145,6 +161,7 @@ type countingHooks struct {
 
 func (h countingHooks) Aggregate(ctx context.Context, request []byte) ([]byte, error) {
 	h.work.calls.Add(1)
+	h.work.served.Add(1)
 	return h.Hooks.Aggregate(ctx, request)
 }
 
@@ -313,6 +330,7 @@ func (h *watchedHunt) checkWork(rate int) {
 	for _, work := range h.work {
 		work.calls.Store(0)
 		work.changes.Store(0)
+		work.served.Store(0)
 	}
 
 	boards := h.boardsAt
@@ -328,10 +346,14 @@ func (h *watchedHunt) checkWork(rate int) {
 		}
 	}
 
-	var calls, changes int64
+	var calls, changes, served int64
 	for _, work := range h.work {
 		calls = max(calls, work.calls.Load()/int64(watchedFor/time.Second))
 		changes = max(changes, work.changes.Load()/int64(watchedFor/time.Second))
+		served = max(served, work.served.Load()/int64(watchedFor/time.Second))
+	}
+	if len(h.nodes) == largeCluster && served > maxWatchServed {
+		h.t.Errorf("a node serves %d requests a second as an aggregator or a relay", served)
 	}
 	report := h.t.Logf
 	if calls > maxWatchCalls || changes > maxWatchChanges || max(gridAge, boardAge) > maxShownAge {

@@ -1,14 +1,17 @@
 // Package aggregate runs the reads that need all of a hunt's partitions on one node, the hunt's aggregator.
 // With P partitions and N nodes that serve the hunt, such a read takes P + N calls instead of P times N.
+// With [NewRelayedMethod], the aggregator gets only about the square root of those N.
 //
 // An aggregator holds only caches. A new one starts with a full read, and two at once do no harm.
 package aggregate
 
 import (
 	"context"
+	"time"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -42,14 +45,21 @@ type Server struct {
 	rejected  func(reason string)
 	handlers  map[ID]func(context.Context, *compiled.Hunt, []byte) ([]byte, error)
 	shared    []*sharedRead
+
+	// As a relay.
+	relayable map[ID]func(response []byte) (Aged, error)
+	relayed   cache.Recent[relayKey, Aged]
 }
 
 // NewServer returns a server without methods. For rejected, see admission.PoolConfig.
 func NewServer(e engine.Engine, hunts *compiled.Cache, rejected func(reason string)) *Server {
-	return &Server{
+	s := &Server{
 		engine: e, huntCache: hunts, rejected: rejected,
-		handlers: map[ID]func(context.Context, *compiled.Hunt, []byte) ([]byte, error){},
+		handlers:  map[ID]func(context.Context, *compiled.Hunt, []byte) ([]byte, error){},
+		relayable: map[ID]func([]byte) (Aged, error){},
 	}
+	s.relayed = newRelayCache(s)
+	return s
 }
 
 type request struct {
@@ -57,6 +67,14 @@ type request struct {
 	Hunt    fsm.HuntRef `cbor:"2,keyasint,omitempty"`
 	Version uint64      `cbor:"3,keyasint,omitempty"` // of the hunt on the calling node
 	Body    []byte      `cbor:"4,keyasint,omitempty"`
+
+	// RelayAge, unless it is 0, makes the receiver a relay, which may share the response until it has that age.
+	// A receiver that cannot relay the method acts as an aggregator.
+	RelayAge time.Duration `cbor:"5,keyasint,omitempty"`
+}
+
+func newRequest(id ID, h *compiled.Hunt, body any) request {
+	return request{Method: id, Hunt: h.Ref(), Version: h.Version, Body: wire.Marshal(body)}
 }
 
 // Serve implements engine.Hooks.Aggregate.
@@ -65,6 +83,10 @@ func (s *Server) Serve(ctx context.Context, encoded []byte) ([]byte, error) {
 	if err := decode(encoded, &req); err != nil {
 		return nil, err
 	}
+	if decode := s.relayable[req.Method]; decode != nil && req.RelayAge > 0 {
+		return s.relay(ctx, req, decode)
+	}
+
 	handle := s.handlers[req.Method]
 	if handle == nil {
 		return nil, fsm.Errorf(fsm.Unavailable, "unknown method %d: this node may be older than its caller", req.Method)
@@ -95,8 +117,7 @@ func NewMethod[Req, Resp any](s *Server, id ID, handle Method[Req, Resp]) Method
 	}
 
 	return func(ctx context.Context, h *compiled.Hunt, req Req) (resp Resp, _ error) {
-		encoded := wire.Marshal(request{Method: id, Hunt: h.Ref(), Version: h.Version, Body: wire.Marshal(&req)})
-		body, err := s.engine.Aggregate(ctx, h.Ref(), encoded)
+		body, err := s.engine.Aggregate(ctx, h.Ref(), wire.Marshal(newRequest(id, h, &req)))
 		if err != nil {
 			return resp, err
 		}

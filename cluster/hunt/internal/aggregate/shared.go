@@ -46,6 +46,9 @@ type sharedKey struct {
 
 func (k sharedKey) maxAge() time.Duration { return cache.MaxAge + k.extraAge }
 
+// follows reports whether the result is for a view that follows play; see cache.NewRecentByKey.
+func (k sharedKey) follows() bool { return k.extraAge > 0 }
+
 type encoded struct {
 	body []byte
 	hash uint64
@@ -63,6 +66,13 @@ type sharedResponse struct {
 	Body []byte        `cbor:"2,keyasint,omitempty"` // empty if the caller has it
 }
 
+func (r sharedRequest[A]) maxAge() time.Duration { return cache.MaxAge + r.ExtraAge }
+
+// ContentAge and WithAge implement Aged.
+func (r sharedResponse) ContentAge() time.Duration { return r.Age }
+
+func (r sharedResponse) WithAge(age time.Duration) Aged { return sharedResponse{age, r.Body} }
+
 // NewShared declares a read.
 func NewShared[A comparable, V any](
 	s *Server, id ID, read func(context.Context, *compiled.Hunt, A) (*V, error),
@@ -75,7 +85,7 @@ func NewShared[A comparable, V any](
 	serve := func(ctx context.Context, h *compiled.Hunt, req sharedRequest[A]) (sharedResponse, error) {
 		return r.serve(ctx, h, sharedKey{h.Incarnation, h.Version, req.Args, req.ExtraAge}, req.Have)
 	}
-	method := NewMethod(s, id, serve)
+	method := NewRelayedMethod(s, id, serve, sharedRequest[A].maxAge)
 	r.call = func(ctx context.Context, h *compiled.Hunt, key sharedKey, have uint64) (sharedResponse, error) {
 		return method(ctx, h, sharedRequest[A]{Args: key.args.(A), Have: have, ExtraAge: key.extraAge})
 	}
@@ -86,8 +96,8 @@ func newSharedRead(s *Server) *sharedRead {
 	return &sharedRead{
 		server:   s,
 		maxAge:   func(*compiled.Hunt) time.Duration { return cache.MaxAge },
-		computed: cache.NewRecentByKey[sharedKey, encoded](s.engine.Go, s.rejected, sharedKey.maxAge, nil),
-		fetched:  cache.NewRecentByKey[sharedKey, any](s.engine.Go, s.rejected, sharedKey.maxAge, nil),
+		computed: cache.NewRecentByKey[sharedKey, encoded](s.engine.Go, s.rejected, sharedKey.maxAge, sharedKey.follows),
+		fetched:  cache.NewRecentByKey[sharedKey, any](s.engine.Go, s.rejected, sharedKey.maxAge, sharedKey.follows),
 		kept: cache.NewLRU[sharedKey](
 			s.huntCache.Memory().Scale(maxKept),
 			s.huntCache.Memory().Scale(admission.AggregateBytes),
@@ -173,7 +183,11 @@ func (s *sharedRead) fetcher(h *compiled.Hunt, key sharedKey) cache.AgedFetch[an
 
 func (s *sharedRead) fetch(ctx context.Context, h *compiled.Hunt, key sharedKey) (any, time.Duration, error) {
 	last, _ := s.kept.Get(key)
-	resp, err := s.call(ctx, h, key, last.hash)
+	have := last.hash
+	if s.server.relays(key.maxAge()) {
+		have = 0 // a relay shares a response only among equal requests
+	}
+	resp, err := s.call(ctx, h, key, have)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -186,13 +200,13 @@ func (s *sharedRead) fetch(ctx context.Context, h *compiled.Hunt, key sharedKey)
 }
 
 func (s *sharedRead) serve(ctx context.Context, h *compiled.Hunt, key sharedKey, have uint64) (sharedResponse, error) {
-	compute := func(ctx context.Context) (encoded, error) {
+	compute := func(ctx context.Context) (encoded, time.Duration, error) {
 		value, err := s.run(ctx, h, key.args)
 		if err != nil {
-			return encoded{}, err
+			return encoded{}, 0, err
 		}
 		body := wire.Marshal(value)
-		return encoded{body, xxhash.Sum64(body)}, nil
+		return encoded{body, xxhash.Sum64(body)}, 0, nil
 	}
 	result, age, err := s.computed.Serve(ctx, s.server.huntCache.Holder(h.ID), key, compute)
 	if err != nil || result.hash == have {

@@ -46,10 +46,10 @@ type Recent[K comparable, V any] interface {
 		ctx context.Context, holder admission.Holder, key K, fetch AgedFetch[V],
 	) (f *Fetched[V], hit bool, err error)
 
-	// Serve is Get for the AgedFetch of another node. It does not return a value that is about to expire, for
+	// Serve is GetAged for the AgedFetch of another node. It does not return a value that is about to expire, for
 	// which that node would ask again at once.
 	Serve(
-		ctx context.Context, holder admission.Holder, key K, fetch func(context.Context) (V, error),
+		ctx context.Context, holder admission.Holder, key K, fetch AgedFetch[V],
 	) (value V, age time.Duration, _ error)
 }
 
@@ -158,10 +158,10 @@ func (r *recent[K, V]) Next(
 }
 
 func (r *recent[K, V]) Serve(
-	ctx context.Context, holder admission.Holder, key K, fetch func(context.Context) (V, error),
+	ctx context.Context, holder admission.Holder, key K, fetch AgedFetch[V],
 ) (value V, age time.Duration, _ error) {
 	for called := time.Now(); ; {
-		f, hit, err := r.Get(ctx, holder, key, fetch)
+		f, hit, err := r.GetAged(ctx, holder, key, fetch)
 		if err != nil {
 			return value, 0, err
 		}

@@ -69,9 +69,9 @@ func TestAgeCountsBothCaches(t *testing.T) {
 		fetch := func(ctx context.Context) (time.Time, time.Duration, error) {
 			time.Sleep(20 * time.Millisecond)
 			defer time.Sleep(70 * time.Millisecond)
-			return server.Serve(ctx, admission.Holder{}, 0, func(context.Context) (time.Time, error) {
+			return server.Serve(ctx, admission.Holder{}, 0, func(context.Context) (time.Time, time.Duration, error) {
 				reads++
-				return time.Now(), nil
+				return time.Now(), 0, nil
 			})
 		}
 		const duration = 20 * time.Second
@@ -116,11 +116,11 @@ func TestSlowFetchesServeFollowers(t *testing.T) {
 		}
 		server, node, busy := newCache(), newCache(), make(chan struct{}, 1)
 		fetch := func(ctx context.Context) (int, time.Duration, error) {
-			return server.Serve(ctx, admission.Holder{}, 0, func(ctx context.Context) (int, error) {
+			return server.Serve(ctx, admission.Holder{}, 0, func(ctx context.Context) (int, time.Duration, error) {
 				busy <- struct{}{}
 				defer func() { <-busy }()
 				time.Sleep(readTime)
-				return 0, ctx.Err()
+				return 0, 0, ctx.Err()
 			})
 		}
 
