@@ -39,7 +39,7 @@ var (
 		"table.RenewMember":              "it needs a damaged disk; see recovery_corruption_test.go",
 		"controller.AddMember":           "it announces a new address or version; see membership_announce_test.go",
 		"game.ExpireVoided":              "it takes a week; see TestVoidedEventsExpire",
-		"catalog.SwapDivisionLock":       "it needs divisions that a hunt does not declare; see TestDivisionsAcrossNodes",
+		"catalog.SwapDivisionLock":       "it needs undeclared divisions; see TestDivisionsAcrossNodes",
 		"catalog.SetSite":                "only the REST API proposes it; see TestSetSite",
 		"table.SetFeatureLevel":          "it needs two releases; see TestUpgrade",
 		"table.RecordUpgradeWait":        "it needs two releases; see TestFinalizesAfterADay",

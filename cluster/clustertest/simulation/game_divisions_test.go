@@ -13,8 +13,8 @@ import (
 	"cairn/cluster/hunt/teams"
 )
 
-// TestDivisionsAcrossNodes registers teams with several spellings of each division, through all nodes at once. It sleeps
-// in virtual time.
+// TestDivisionsAcrossNodes registers teams with several spellings of each division, through all nodes at once.
+// It sleeps in virtual time.
 func TestDivisionsAcrossNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const divisions = 10

@@ -103,7 +103,7 @@ func TestSimultaneousRequestsMakeOneDivision(t *testing.T) {
 		}
 
 		for _, respellsFirst := range []bool{true, false} {
-			t.Run(fmt.Sprint(name, " while the only team changes the spelling, first: ", respellsFirst), func(t *testing.T) {
+			t.Run(fmt.Sprint(name, " and a new spelling, which is first: ", respellsFirst), func(t *testing.T) {
 				withTimedHunt(t, sheetsHunt, func(_ *testing.T, h *timedHunt) {
 					h.add(`a,"division":"juniors"`, "b")
 					respell := func() { requests["patch"](h, "a", "Juniors") }

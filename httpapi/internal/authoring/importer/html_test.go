@@ -14,7 +14,7 @@ func TestPlainCellsKeepTheirHTML(t *testing.T) {
 		quiz + "What does <br> do?,break":               "What does <br> do? = break !unclear",
 		quiz + "Who wrote &quot;Up&quot;?,Ada":          "Who wrote &quot;Up&quot;? = Ada !unclear",
 		quiz + "Square?,x<sup>2</sup>":                  "Square? = x<sup>2</sup> !unclear",
-		choice + "<p>Fish?</p>,<p>Cod</p>,<p>Cow</p>,A": "choice: <p>Fish?</p> [<p>Cod</p>/<p>Cow</p>] = <p>Cod</p> !unclear",
+		choice + "<p>Fish?</p>,<p>Cod</p>,Cow,A":        "choice: <p>Fish?</p> [<p>Cod</p>/Cow] = <p>Cod</p> !unclear",
 		"Question\tAnswer\n<b>Who</b> won?\t<i>Ada</i>": "<b>Who</b> won? = <i>Ada</i> !unclear",
 
 		// No program has written these as HTML.
