@@ -105,7 +105,8 @@ var staffCommands = map[string]string{
 	"it passes standings.CheckCommand":           "PatchTeam",
 	"it adds recorded play":                      "ImportTeam RestoreTeam ImportVisits",
 	"it leaves the teams alone that have played": "ShiftStart",
-	"it concerns access or personal data":        "RotateToken ReplaceJoinCode Erase Expire ExpireVoided HidePhoto Claim",
+	"it concerns access or personal data":        "RotateToken ReplaceJoinCode Erase Expire HidePhoto Claim",
+	"it concerns events that no longer count":    "ExpireVoided",
 	"it is meant to change a result": `Adjust Undo Rejudge Decide DecideLate AcceptClaims ResetTeam
 		DeleteTeam`,
 	"it concerns prizes": `ClaimPrize AckWinners MarkWinner ReconcilePrize ResumePrize AwardPrize ForgetAddresses
