@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fxamacker/cbor/v2"
-
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/call"
@@ -33,9 +31,9 @@ type standingsRequest struct {
 func (r standingsRequest) maxAge() time.Duration { return cache.MaxAge + r.ExtraAge }
 
 type standingsResponse struct {
-	Delta cbor.RawMessage `cbor:"1,keyasint,omitempty"` // a delta, which a relay need not decode
-	Age   time.Duration   `cbor:"2,keyasint,omitempty"` // see cache.Recent.Serve
-	Mark  changeMark      `cbor:"3,keyasint,omitempty"`
+	Delta delta         `cbor:"1,keyasint,omitempty"`
+	Age   time.Duration `cbor:"2,keyasint,omitempty"` // see cache.Recent.Serve
+	Mark  changeMark    `cbor:"3,keyasint,omitempty"`
 
 	staleness engine.Staleness `cbor:"-"` // of the partitions' replicas
 }

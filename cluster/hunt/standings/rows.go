@@ -4,6 +4,7 @@ import (
 	"iter"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
@@ -57,6 +58,40 @@ type delta struct {
 	Rows    []view.Row   `cbor:"3,keyasint,omitempty"`
 	Removed []fsm.TeamID `cbor:"4,keyasint,omitempty"`
 	Summary *summary     `cbor:"5,keyasint,omitempty"` // nil if it is unchanged
+
+	// encoded, if it is set, replaces all other fields. A delta that was received has only this until a mirror needs
+	// its rows, so a relay can pass it on cheaply. See also rowLog.encodedSince.
+	encoded []byte `cbor:"-"`
+}
+
+// fields returns d as a type without the methods for CBOR.
+func (d *delta) fields() any {
+	type fields delta
+	return (*fields)(d)
+}
+
+// MarshalCBOR implements cbor.Marshaler.
+func (d *delta) MarshalCBOR() ([]byte, error) {
+	if d.encoded != nil {
+		return d.encoded, nil
+	}
+	return wire.Marshal(d.fields()), nil
+}
+
+// UnmarshalCBOR implements cbor.Unmarshaler.
+func (d *delta) UnmarshalCBOR(data []byte) error {
+	d.encoded = slices.Clone(data)
+	return nil
+}
+
+// decode replaces d.encoded by the other fields.
+func (d *delta) decode() error {
+	data := d.encoded
+	if data == nil {
+		return nil
+	}
+	d.encoded = nil
+	return wire.Unmarshal(data, d.fields())
 }
 
 // rowLog holds rows in the order of their last change. It is safe for concurrent use, and the zero value is empty.
@@ -195,21 +230,21 @@ func (l *rowLog) since(from position) delta {
 	return l.collect(from)
 }
 
-// encodedSince returns the encoding of since. The nodes that follow a hunt ask in step, so a changed row is encoded
-// once and not for each node.
-func (l *rowLog) encodedSince(from position) []byte {
+// encodedSince is like since, but the delta is encoded. The nodes that follow a hunt ask in step, so a changed row is
+// encoded once and not for each node.
+func (l *rowLog) encodedSince(from position) delta {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
 	encoded, known := l.encoded[from]
 	if !known {
-		encoded = wire.Marshal(l.collect(from))
+		encoded = wire.Marshal(new(l.collect(from)).fields())
 		if l.encoded != nil && len(l.encoded) < maxEncodedDeltas {
 			l.encoded[from] = encoded
 			time.AfterFunc(maxRefreshInterval, func() { l.dropEncoded(from) }) // size does not count it
 		}
 	}
-	return encoded
+	return delta{encoded: encoded}
 }
 
 func (l *rowLog) dropEncoded(from position) {
@@ -278,6 +313,9 @@ func (m *mirror) sync(next func(position) (delta, error), changed rowObserver) e
 
 	for {
 		d, err := next(m.at)
+		if err == nil {
+			err = d.decode()
+		}
 		if err != nil {
 			return err
 		}

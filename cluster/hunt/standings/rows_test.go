@@ -123,13 +123,15 @@ func TestDeltaIsEncodedOnce(t *testing.T) {
 		log.replace(new(summary), allRows(slices.Values([]*view.Row{testRow(1, score, "Red")})))
 
 		first, second := log.encodedSince(position{}), log.encodedSince(position{})
-		if &first[0] != &second[0] {
+		if &first.encoded[0] != &second.encoded[0] {
 			t.Error("the delta was encoded twice")
 		}
-		var got struct { // the form in which 2.1.0 reads a response
-			Delta delta `cbor:"1,keyasint,omitempty"`
-		}
-		err := wire.Unmarshal(wire.Marshal(&standingsResponse{Delta: second}), &got)
+		var relayed, got standingsResponse
+		err := errors.Join(
+			wire.Unmarshal(wire.Marshal(&standingsResponse{Delta: second}), &relayed),
+			wire.Unmarshal(wire.Marshal(relayed.WithAge(1)), &got),
+			got.Delta.decode(),
+		)
 		if want := log.since(position{}); err != nil || !reflect.DeepEqual(got.Delta, want) {
 			t.Errorf("got %+v, %v; want %+v", got.Delta, err, want)
 		}

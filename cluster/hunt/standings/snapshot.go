@@ -12,7 +12,6 @@ import (
 	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
-	"cairn/fsm/wire"
 )
 
 const (
@@ -200,12 +199,9 @@ func (s *Snapshots) fetch(
 
 		began := time.Now()
 		var resp standingsResponse
-		err := c.sync(func(from position) (d delta, err error) {
+		err := c.sync(func(from position) (_ delta, err error) {
 			resp, err = call(ctx, h, standingsRequest{Cutoff: key.cutoff, From: from, ExtraAge: key.extraAge})
-			if err == nil {
-				err = wire.Unmarshal(resp.Delta, &d)
-			}
-			return d, err
+			return resp.Delta, err
 		}, c.order.move)
 		if err != nil {
 			return c.totalSize(), err
