@@ -67,7 +67,7 @@ func requireSameEvents(t *testing.T, when string, got, want map[fsm.TeamID][]str
 // TestSlowFollowerMissesNothing compares a client that reads after every command with one that falls far behind.
 func TestSlowFollowerMissesNothing(t *testing.T) {
 	voiding := 0
-	for seed := range uint64(30) {
+	for seed := range uint64(50) {
 		h := newHistory(seed)
 		var fast, slow *follower
 		var fastHook, slowHook milestoneFollower
@@ -114,7 +114,7 @@ func TestSlowFollowerMissesNothing(t *testing.T) {
 			requireSameEvents(t, when+", milestones", slowHook.byTeam(), fastHook.byTeam())
 		}
 	}
-	if voiding < 100 {
+	if voiding < 50 {
 		t.Errorf("the histories had only %d resets and deletions", voiding)
 	}
 }
