@@ -16,8 +16,9 @@ const (
 	// Polling therefore keeps a node counting for at most a twentieth of the time.
 	minReuse    = time.Second
 	reuseFactor = 19
-	// countTimeout bounds a count, which can take longer than one request.
+	// A count can take longer than one request. countTimeout bounds each of its steps, and maxCountTime all of them.
 	countTimeout = 2 * time.Minute
+	maxCountTime = time.Hour
 	// retryWait is how long a count continues without a request that waits for it, so that a retry finds it.
 	retryWait = 3 * time.Second
 	// maxRunningCounts bounds the counts in progress on a node; more are Overloaded.
@@ -110,7 +111,7 @@ func (c *countCache[T]) leave(result *count[T]) {
 
 // run computes result, and schedules its removal from the cache.
 func (c *countCache[T]) run(ctx context.Context, s source, key countKey, result *count[T]) {
-	ctx, cancel := context.WithTimeout(ctx, countTimeout)
+	ctx, cancel := engine.WithStepTimeout(ctx, countTimeout, maxCountTime)
 	defer cancel()
 	began := time.Now()
 

@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/delay"
+	"cairn/cluster/engine"
 	"cairn/fsm"
 )
 
@@ -73,4 +74,21 @@ func TestCountContinuesForRetries(t *testing.T) {
 			t.Errorf("%d counts were started", c.started.Load())
 		}
 	})
+}
+
+func TestCountTimesOutOnlyWhenItStops(t *testing.T) {
+	for step, succeeds := range map[time.Duration]bool{time.Minute: true, countTimeout + time.Second: false} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newSlowCounts()
+			c.compute = func(_ source, ctx context.Context, _ fsm.ClueID) (*int, error) {
+				for i := 0; i < 5 && delay.Sleep(ctx, step); i++ {
+					engine.StepDone(ctx)
+				}
+				return new(7), ctx.Err()
+			}
+			if err := c.request(time.Hour); (err == nil) != succeeds {
+				t.Errorf("five steps of %v: %v", step, err)
+			}
+		})
+	}
 }
