@@ -166,7 +166,7 @@ func (e *nodeEngine) Scatter(
 			}
 			return resp, age, nil
 		}
-		return engine.Contain(e.log, hunt.ID, func() error { return each(slots, admitted) })
+		return engine.Contain(e.log, hunt.ID, func() error { return each(slots, engine.CountSteps(ctx, admitted)) })
 	})
 }
 

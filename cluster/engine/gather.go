@@ -12,8 +12,6 @@ import (
 //
 // If a partition splits during a call of read, Gather discards that call's result and makes one
 // call for each new range. read must therefore have no other effect before its last query.
-//
-// A function read that makes several queries is a scan, and each of its further queries is a step; see StepDone.
 func Gather[T any](
 	ctx context.Context, e Engine, hunt fsm.HuntRef, c Consistency, read func(ReadFunc) (T, error),
 ) (all []T, oldest Staleness, err error) {
@@ -21,13 +19,8 @@ func Gather[T any](
 	err = e.Scatter(ctx, hunt, c, func(_ fsm.Range, partition ReadFunc) error {
 		var age Staleness
 		var moved error
-		scanning := false
 		value, err := read(func(query []byte) ([]byte, Staleness, error) {
-			if scanning {
-				StepDone(ctx)
-			}
 			resp, staleness, err := partition(query)
-			scanning = err == nil
 			age = max(age, staleness)
 			if fsm.KindOf(err) == fsm.Moved {
 				moved = err

@@ -18,7 +18,11 @@ func WithStepTimeout(parent context.Context, timeout, total time.Duration) (cont
 
 	c := &stepContext{Context: whole, ended: ended, timeout: timeout, deadline: time.Now().Add(timeout)}
 	c.timer = time.AfterFunc(timeout, func() { end(context.DeadlineExceeded) })
-	return c, func() {
+
+	// Contexts that derive from a standard context need no goroutine each.
+	ctx, cancel := context.WithCancel(c)
+	return ctx, func() {
+		cancel()
 		c.timer.Stop()
 		cancelWhole()
 	}
@@ -36,6 +40,20 @@ func StepDone(ctx context.Context) {
 	defer c.mu.Unlock()
 	c.deadline = time.Now().Add(c.timeout)
 	c.timer.Reset(c.timeout)
+}
+
+// CountSteps is for the implementations of Engine.Scatter. A caller that queries a partition again after a success
+// is scanning it, so the result calls StepDone then.
+func CountSteps(ctx context.Context, read ReadFunc) ReadFunc {
+	scanning := false
+	return func(query []byte) ([]byte, Staleness, error) {
+		if scanning {
+			StepDone(ctx)
+		}
+		resp, age, err := read(query)
+		scanning = err == nil
+		return resp, age, err
+	}
 }
 
 type stepKey struct{}
@@ -62,6 +80,9 @@ func (c *stepContext) Deadline() (time.Time, bool) {
 }
 
 func (c *stepContext) Done() <-chan struct{} { return c.ended.Done() }
+
+// AfterFunc is called by package context.
+func (c *stepContext) AfterFunc(f func()) (stop func() bool) { return context.AfterFunc(c.ended, f) }
 
 func (c *stepContext) Err() error {
 	err := c.ended.Err()

@@ -11,23 +11,16 @@ import (
 	"cairn/fsm"
 )
 
-// slowPartition is an engine with one partition, whose queries take 4 s each. They fail from the number failFrom on.
-type slowPartition struct {
-	engine.Engine
-	failFrom int
-}
-
-func (p slowPartition) Scatter(
-	_ context.Context, _ fsm.HuntRef, _ engine.Consistency, each func(fsm.Range, engine.ReadFunc) error,
-) error {
+// slowPartition takes 4 s for each query. They fail from the number failFrom on.
+func slowPartition(failFrom int) engine.ReadFunc {
 	queries := 0
-	return each(fsm.Range{}, func([]byte) ([]byte, engine.Staleness, error) {
+	return func([]byte) ([]byte, engine.Staleness, error) {
 		time.Sleep(4 * time.Second)
-		if queries++; queries >= p.failFrom {
+		if queries++; queries >= failFrom {
 			return nil, 0, fsm.Errorf(fsm.Unavailable, "no leader")
 		}
 		return nil, 0, nil
-	})
+	}
 }
 
 func TestScanTimesOutOnlyWhenItStops(t *testing.T) {
@@ -49,14 +42,11 @@ func TestScanTimesOutOnlyWhenItStops(t *testing.T) {
 			ended := make(chan time.Time, 1)
 			context.AfterFunc(ctx, func() { ended <- time.Now() })
 
-			scan := func(read engine.ReadFunc) (any, error) {
-				for ctx.Err() == nil {
-					_, _, _ = read(nil)
-				}
-				return nil, ctx.Err()
+			for read := engine.CountSteps(ctx, slowPartition(c.failFrom)); ctx.Err() == nil; {
+				_, _, _ = read(nil)
 			}
-			_, _, err := engine.Gather(ctx, slowPartition{failFrom: c.failFrom}, fsm.HuntRef{}, engine.Default, scan)
 
+			err := ctx.Err()
 			end := <-ended
 			deadline, _ := ctx.Deadline()
 			if end.Sub(began) != c.want || !deadline.Equal(end) || !errors.Is(err, context.DeadlineExceeded) {

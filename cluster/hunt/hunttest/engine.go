@@ -385,13 +385,14 @@ func (e *Engine) Scatter(
 	// The first call of each fails at its first query, the second call at its second query, and the third succeeds.
 	for splitAt := 0; ; splitAt++ {
 		queries := 0
-		err := each(fsm.Range{Last: fsm.Slots - 1}, func(query []byte) ([]byte, engine.Staleness, error) {
+		read := func(query []byte) ([]byte, engine.Staleness, error) {
 			queries++
 			if queries > splitAt && splitAt < 2 {
 				return nil, 0, fsm.Errorf(fsm.Moved, "the partition has split")
 			}
 			return e.read(ctx, c, query)
-		})
+		}
+		err := each(fsm.Range{Last: fsm.Slots - 1}, engine.CountSteps(ctx, read))
 		if fsm.KindOf(err) != fsm.Moved {
 			return err
 		}

@@ -74,7 +74,7 @@ func TestOrderEqualsScan(t *testing.T) {
 				division := scanList(rows[i], list{Selection{Division: r.Division}, q.Unlisted})
 				want := division[slices.IndexFunc(division, func(o RankedRow) bool { return o.Row == r.Row })].Rank
 				if r.Division != "" && r.DivisionRank != want {
-					t.Fatalf("snapshot %d, %+v: %s has rank %d in its division, want %d", i, q, r.Team, r.DivisionRank, want)
+					t.Fatalf("%+v: %s has rank %d in its division, want %d", q, r.Team, r.DivisionRank, want)
 				}
 			}
 

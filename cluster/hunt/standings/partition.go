@@ -43,7 +43,7 @@ func (s *Snapshots) Evaluate(ctx context.Context, inView engine.ViewFunc, q *gam
 
 	return game.Answer(q, func(args RowsQuery) (d delta, _ error) {
 		err := s.partitions.Update(ctx, q.Scope.Hunt.Incarnation, cutoff, first, func(p *partitionRows) (int, error) {
-			err := p.readRound(inView, q)
+			err := p.readRound(ctx, inView, q)
 			if err == nil {
 				d = p.log.since(args.From)
 			}
@@ -55,7 +55,7 @@ func (s *Snapshots) Evaluate(ctx context.Context, inView engine.ViewFunc, q *gam
 
 // readRound brings the log up to date. The log changes only after the last step, so its rows are of one version of the
 // hunt.
-func (p *partitionRows) readRound(inView engine.ViewFunc, q *game.Query) error {
+func (p *partitionRows) readRound(ctx context.Context, inView engine.ViewFunc, q *game.Query) error {
 	var steps []game.RowStep
 	for len(steps) == 0 || !steps[len(steps)-1].Last {
 		err := inView(func(m *partition.Machine) error {
@@ -76,6 +76,9 @@ func (p *partitionRows) readRound(inView engine.ViewFunc, q *game.Query) error {
 				p.cursor = game.RowCursor{}
 			}
 			return err
+		}
+		if len(steps) > 1 {
+			engine.StepDone(ctx)
 		}
 	}
 

@@ -81,6 +81,7 @@ func NewSnapshots(
 		fetches:      cache.NewRecentByKey[fetchKey, *fetched](e.Go, rejected, fetchKey.maxAge, fetchKey.follows),
 		copies:       cache.NewStates[bool, localCopy](hunts.Memory()),
 	}
+	s.rounds.WarmsUp()
 	s.callStandings = aggregate.NewRelayedMethod(
 		server, aggregate.IDStandings, s.server(engine.Default), standingsRequest.maxAge,
 	)

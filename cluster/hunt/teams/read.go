@@ -267,7 +267,9 @@ func ReadAll(
 	if st := e.Metadata().State(); !st.Layout(scope.Hunt).Small {
 		partitions = max(len(st.Partitions()), 1)
 	}
-	read := func(q view.ListTeams) ([][]view.Team, engine.Staleness, error) { return call.ReadAll(ctx, e, scope, c, q) }
+	read := func(q view.ListTeams) ([][]view.Team, engine.Staleness, error) {
+		return call.ReadAll(ctx, e, scope, c, q)
+	}
 
 	return call.Paginate(limit, func(last *view.Team, limit int) ([]view.Team, engine.Staleness, error) {
 		if last != nil {

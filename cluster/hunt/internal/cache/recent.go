@@ -18,6 +18,8 @@ const (
 	minLifetime = 50 * time.Millisecond
 	// FetchTimeout bounds a fetch, which is independent of any one request.
 	FetchTimeout = 10 * time.Second
+	// maxWarmUp bounds a fetch that goes on beyond it; see Recent.WarmsUp.
+	maxWarmUp = 10 * time.Minute
 	// maxFetches bounds the fetches in progress; more are Overloaded.
 	maxFetches = 256
 	// maxWaiters bounds the requests that wait for a fetch; more are Unavailable.
@@ -29,6 +31,12 @@ const (
 // at most one successful fetch per key every MaxAge, however many requests
 // arrive, so keys must not contain anything that a client can choose freely.
 type Recent[K comparable, V any] interface {
+	// WarmsUp is for fetches that build a state which later fetches only update, such as the rows of a leaderboard. In
+	// a very large hunt the first takes longer than FetchTimeout. If it ended then, each retry would begin again. So
+	// it goes on while it advances, but its result is Unavailable: a freeze relies on no result being that late.
+	// WarmsUp must be called before any other method.
+	WarmsUp()
+
 	// Get returns a result whose fetch began at most MaxAge before the call, and
 	// whether another request had begun it. A fetch continues when its request is
 	// canceled, because others may be waiting for it, but ends with its node. Errors are not cached.
@@ -57,6 +65,7 @@ type recent[K comparable, V any] struct {
 	start            StartFunc
 	maxAge           func(K) time.Duration
 	follows          func(K) bool
+	warmsUp          bool
 	fetches, waiters *admission.Pool
 
 	mu     sync.Mutex
@@ -113,6 +122,8 @@ func NewRecentByKey[K comparable, V any](
 		latest:  map[K]*Fetched[V]{},
 	}
 }
+
+func (r *recent[K, V]) WarmsUp() { r.warmsUp = true }
 
 // AgedFetch is a fetch that may return a value from another cache. age is how long before the call the
 // read of that value began, at most. It may be negative, and is less than MaxAge unless the key follows play.
@@ -232,7 +243,7 @@ func (r *recent[K, V]) wait(ctx context.Context, holder admission.Holder, event 
 	defer release()
 
 	if !admission.Await(ctx, event) {
-		return fsm.Errorf(fsm.Unavailable, "the hunt's partitions did not respond in time; try again")
+		return errLate()
 	}
 	return nil
 }
@@ -253,10 +264,8 @@ func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch Aged
 	}
 	expiry := time.AfterFunc(lifetime-time.Since(f.Began), expire)
 
-	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
-	defer cancel()
 	var age time.Duration
-	if f.Value, age, f.err = fetch(ctx); f.err != nil {
+	if f.Value, age, f.err = r.inTime(ctx, fetch); f.err != nil {
 		expire()
 		return
 	}
@@ -266,4 +275,26 @@ func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch Aged
 	defer r.mu.Unlock()
 	f.Began = f.Began.Add(-age)
 	expiry.Reset(r.maxAge(key) - time.Since(f.Began))
+}
+
+// inTime applies FetchTimeout to a fetch.
+func (r *recent[K, V]) inTime(ctx context.Context, fetch AgedFetch[V]) (none V, _ time.Duration, _ error) {
+	if !r.warmsUp {
+		ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
+		defer cancel()
+		return fetch(ctx)
+	}
+
+	began := time.Now()
+	ctx, cancel := engine.WithStepTimeout(ctx, FetchTimeout, maxWarmUp)
+	defer cancel()
+	value, age, err := fetch(ctx)
+	if err == nil && time.Since(began) > FetchTimeout {
+		return none, 0, errLate()
+	}
+	return value, age, err
+}
+
+func errLate() error {
+	return fsm.Errorf(fsm.Unavailable, "the hunt's partitions did not respond in time; try again")
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/delay"
+	"cairn/cluster/engine"
 	"cairn/fsm"
 )
 
@@ -136,5 +138,29 @@ func TestSlowFetchesServeFollowers(t *testing.T) {
 			time.Sleep(430 * time.Millisecond)
 		}
 		requests.Wait()
+	})
+}
+
+// TestLongWarmUpEnds builds a state in five steps of 4 s, which is lost unless all of them are done.
+func TestLongWarmUpEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := NewRecent[string, int](start, nil)
+		r.WarmsUp()
+		built := false
+		fetch := func(ctx context.Context) (int, error) {
+			for step := 0; !built && delay.Sleep(ctx, 4*time.Second); step++ {
+				engine.StepDone(ctx)
+				built = step == 4
+			}
+			return 7, ctx.Err()
+		}
+
+		if _, _, err := r.Get(t.Context(), admission.Holder{}, "k", fetch); fsm.KindOf(err) != fsm.Unavailable {
+			t.Errorf("a result after more than FetchTimeout: %v", err)
+		}
+		if f, _, err := r.Get(t.Context(), admission.Holder{}, "k", fetch); err != nil || f.Value != 7 {
+			t.Errorf("the retry: %v", err)
+		}
+		time.Sleep(MaxAge)
 	})
 }
