@@ -86,7 +86,7 @@ type Client struct {
 	// SubmitBatch or CreateTeams is used.
 	HTTP *http.Client
 	// Timeout is sent with each request as Cairn-Timeout and can be at most 60 s. Zero means the
-	// cluster's default of 10 s, extended for large bodies. It applies to each step of a rest.Operation that is Stepwise.
+	// cluster's default of 10 s, extended for large bodies. It applies to each step of a Stepwise operation.
 	Timeout time.Duration
 	// Attempts is the maximum number of attempts per request; 0 means DefaultAttempts. An
 	// unreachable node does not count while others remain untried.
