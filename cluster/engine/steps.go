@@ -40,6 +40,19 @@ func StepDone(ctx context.Context) {
 	defer c.mu.Unlock()
 	c.deadline = time.Now().Add(c.timeout)
 	c.timer.Reset(c.timeout)
+	c.stepped = true
+}
+
+// Advances reports whether the work of a context has done a step, and has not ended.
+func Advances(ctx context.Context) bool {
+	c, ok := ctx.Value(stepKey{}).(*stepContext)
+	if !ok || c.Err() != nil {
+		return false
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.stepped
 }
 
 // CountSteps is for the implementations of Engine.Scatter. A caller that queries a partition again after a success
@@ -68,6 +81,7 @@ type stepContext struct {
 
 	mu       sync.Mutex
 	deadline time.Time
+	stepped  bool
 }
 
 func (c *stepContext) Deadline() (time.Time, bool) {

@@ -208,6 +208,9 @@ func scripted(t *testing.T, steps ...int) (addr string, requests *atomic.Int64) 
 			panic(http.ErrAbortHandler)
 		case 200:
 			fmt.Fprint(w, `{"role":"admin"}`)
+		case inProgress:
+			w.WriteHeader(http.StatusServiceUnavailable)
+			fmt.Fprint(w, `{"code":"unavailable","reason":"in_progress","detail":"soon"}`)
 		default:
 			code := map[int]string{
 				500: "internal", 503: "unavailable", 504: "outcome_unknown", 404: "not_found", 429: "cooldown",
@@ -217,6 +220,9 @@ func scripted(t *testing.T, steps ...int) (addr string, requests *atomic.Int64) 
 		}
 	})), requests
 }
+
+// inProgress is a step of scripted.
+const inProgress = -1
 
 // TestRetries checks which requests are retried, how often, and the resulting error.
 func TestRetries(t *testing.T) {
@@ -246,6 +252,7 @@ func TestRetries(t *testing.T) {
 		{"a read after two failures", read, []int{503, 504, 200}, 3, 0, true, nil},
 		{"a read after a broken connection", read, []int{0, 200}, 2, 0, true, nil},
 		{"a read that never works", read, []int{503}, 4, fsm.Unavailable, false, nil},
+		{"a read in progress", read, append(slices.Repeat([]int{inProgress}, 5), 200), 6, 0, true, nil},
 		{"a read, always cut", read, []int{0}, 4, fsm.Unavailable, false, client.ErrUnreachable},
 		{"a write with a key, unknown", keyed, []int{504, 200}, 2, 0, true, nil},
 		{"a write with a key, cut", keyed, []int{0, 200}, 2, 0, true, nil},

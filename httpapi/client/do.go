@@ -128,6 +128,9 @@ func (r *retrier) reset() {
 // retried, it selects the next node and returns nil after the backoff. Otherwise it returns the error to report.
 func (r *retrier) wait(ctx context.Context, at uint32, err error, mayRetry bool) error {
 	c := r.client
+	if fsm.ReasonOf(err) == fsm.ReasonInProgress && c.Attempts != 1 {
+		r.reset()
+	}
 	r.failures++
 	switch {
 	case fsm.KindOf(err) == fsm.OutcomeUnknown:
@@ -153,7 +156,9 @@ func (r *retrier) wait(ctx context.Context, at uint32, err error, mayRetry bool)
 	}
 
 	// Concurrent calls often fail on the same node. If each advanced the index, they would skip healthy nodes.
-	c.preferred.CompareAndSwap(at, at+1)
+	if fsm.ReasonOf(err) != fsm.ReasonInProgress { // another node would begin its share of the work anew
+		c.preferred.CompareAndSwap(at, at+1)
+	}
 	if c.Retrying != nil {
 		c.Retrying(err)
 	}

@@ -28,6 +28,7 @@ type Problem struct {
 	LocalizedDetail string `json:"localized_detail,omitempty"`
 
 	// Reason distinguishes a few errors from the others with their code: starting (the node has not started yet),
+	// in_progress (the result is being computed, so retry for as long as this is the reason),
 	// admin_address (the node serves this only at its admin address), upgrade_pending (a feature cannot be used until
 	// an upgrade is finalized), changes_results (the request needs confirm=true), start_clock (the team must call
 	// startClock first), unconfirmed_clues (an open hunt would have clues with the field review), in_trash (the

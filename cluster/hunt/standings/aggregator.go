@@ -169,11 +169,12 @@ func (a *aggregation) read(
 
 	var mu sync.Mutex
 	parts := map[fsm.Range]*partMirror{} // a new map, so that the mirror of a partition that has split is dropped
+	begun := map[fsm.Range]*partMirror{}
 	err := e.Scatter(ctx, scope.Hunt, c, func(slots fsm.Range, read engine.ReadFunc) error {
-		part := a.parts[slots]
-		if part == nil {
-			part = new(partMirror)
-		}
+		part := cmp.Or(a.parts[slots], new(partMirror))
+		mu.Lock()
+		begun[slots] = part
+		mu.Unlock()
 
 		var staleness engine.Staleness
 		err := part.sync(func(from position) (delta, error) {
@@ -192,9 +193,12 @@ func (a *aggregation) read(
 		return nil
 	})
 
-	if err == nil {
-		a.parts = parts
+	// The next round continues the mirrors of a failed one, which may have read many rows.
+	if err != nil {
+		maps.Copy(parts, a.parts)
+		maps.Copy(parts, begun)
 	}
+	a.parts = parts
 	return oldest, err
 }
 

@@ -82,6 +82,7 @@ func NewSnapshots(
 		copies:       cache.NewStates[bool, localCopy](hunts.Memory()),
 	}
 	s.rounds.WarmsUp()
+	s.fetches.WarmsUp()
 	s.callStandings = aggregate.NewRelayedMethod(
 		server, aggregate.IDStandings, s.server(engine.Default), standingsRequest.maxAge,
 	)
@@ -201,6 +202,9 @@ func (s *Snapshots) fetch(
 		began := time.Now()
 		var resp standingsResponse
 		err := c.sync(func(from position) (_ delta, err error) {
+			if resp.Delta.encoded != nil { // the previous delta was only a part
+				engine.StepDone(ctx)
+			}
 			resp, err = call(ctx, h, standingsRequest{Cutoff: key.cutoff, From: from, ExtraAge: key.extraAge})
 			return resp.Delta, err
 		}, c.order.move)

@@ -18,8 +18,6 @@ const (
 	minLifetime = 50 * time.Millisecond
 	// FetchTimeout bounds a fetch, which is independent of any one request.
 	FetchTimeout = 10 * time.Second
-	// maxWarmUp bounds a fetch that goes on beyond it; see Recent.WarmsUp.
-	maxWarmUp = 10 * time.Minute
 	// maxFetches bounds the fetches in progress; more are Overloaded.
 	maxFetches = 256
 	// maxWaiters bounds the requests that wait for a fetch; more are Unavailable.
@@ -34,6 +32,7 @@ type Recent[K comparable, V any] interface {
 	// WarmsUp is for fetches that build a state which later fetches only update, such as the rows of a leaderboard. In
 	// a very large hunt the first takes longer than FetchTimeout. If it ended then, each retry would begin again. So
 	// it goes on while it advances, but its result is Unavailable: a freeze relies on no result being that late.
+	// Until it has ended, the errors of that hunt's requests have fsm.ReasonInProgress.
 	// WarmsUp must be called before any other method.
 	WarmsUp()
 
@@ -65,8 +64,8 @@ type recent[K comparable, V any] struct {
 	start            StartFunc
 	maxAge           func(K) time.Duration
 	follows          func(K) bool
-	warmsUp          bool
 	fetches, waiters *admission.Pool
+	warmUps          *warmUps // nil unless WarmsUp was called
 
 	mu     sync.Mutex
 	latest map[K]*Fetched[V] // entries are removed after MaxAge
@@ -123,7 +122,7 @@ func NewRecentByKey[K comparable, V any](
 	}
 }
 
-func (r *recent[K, V]) WarmsUp() { r.warmsUp = true }
+func (r *recent[K, V]) WarmsUp() { r.warmUps = new(warmUps) }
 
 // AgedFetch is a fetch that may return a value from another cache. age is how long before the call the
 // read of that value began, at most. It may be negative, and is less than MaxAge unless the key follows play.
@@ -242,10 +241,15 @@ func (r *recent[K, V]) wait(ctx context.Context, holder admission.Holder, event 
 	}
 	defer release()
 
-	if !admission.Await(ctx, event) {
-		return errLate()
+	ctx, cancel := r.warmUps.limitWait(ctx, holder.Hunt)
+	defer cancel()
+	switch {
+	case admission.Await(ctx, event):
+		return nil
+	case r.warmUps.advance(holder.Hunt):
+		return errWarmingUp()
 	}
-	return nil
+	return fsm.Errorf(fsm.Unavailable, "the hunt's partitions did not respond in time; try again")
 }
 
 func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch AgedFetch[V]) {
@@ -265,7 +269,7 @@ func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch Aged
 	expiry := time.AfterFunc(lifetime-time.Since(f.Began), expire)
 
 	var age time.Duration
-	if f.Value, age, f.err = r.inTime(ctx, fetch); f.err != nil {
+	if f.Value, age, f.err = inTime(ctx, r.warmUps, f.holder.Hunt, fetch); f.err != nil {
 		expire()
 		return
 	}
@@ -275,26 +279,4 @@ func (r *recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch Aged
 	defer r.mu.Unlock()
 	f.Began = f.Began.Add(-age)
 	expiry.Reset(r.maxAge(key) - time.Since(f.Began))
-}
-
-// inTime applies FetchTimeout to a fetch.
-func (r *recent[K, V]) inTime(ctx context.Context, fetch AgedFetch[V]) (none V, _ time.Duration, _ error) {
-	if !r.warmsUp {
-		ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
-		defer cancel()
-		return fetch(ctx)
-	}
-
-	began := time.Now()
-	ctx, cancel := engine.WithStepTimeout(ctx, FetchTimeout, maxWarmUp)
-	defer cancel()
-	value, age, err := fetch(ctx)
-	if err == nil && time.Since(began) > FetchTimeout {
-		return none, 0, errLate()
-	}
-	return value, age, err
-}
-
-func errLate() error {
-	return fsm.Errorf(fsm.Unavailable, "the hunt's partitions did not respond in time; try again")
 }

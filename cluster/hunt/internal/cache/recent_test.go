@@ -154,13 +154,36 @@ func TestLongWarmUpEnds(t *testing.T) {
 			}
 			return 7, ctx.Err()
 		}
-
-		if _, _, err := r.Get(t.Context(), admission.Holder{}, "k", fetch); fsm.KindOf(err) != fsm.Unavailable {
-			t.Errorf("a result after more than FetchTimeout: %v", err)
+		busy := make(chan struct{}, 1)
+		once := func(ctx context.Context) (int, error) {
+			select {
+			case busy <- struct{}{}:
+				defer func() { <-busy }()
+				return fetch(ctx)
+			case <-ctx.Done():
+				return 0, ctx.Err()
+			}
 		}
-		if f, _, err := r.Get(t.Context(), admission.Holder{}, "k", fetch); err != nil || f.Value != 7 {
+
+		for range 2 { // after 7 and 14 s
+			_, _, err := r.Get(t.Context(), admission.Holder{}, "k", once)
+			if fsm.ReasonOf(err) != fsm.ReasonInProgress {
+				t.Errorf("during the warm-up: %v", err)
+			}
+		}
+		if f, _, err := r.Get(t.Context(), admission.Holder{}, "k", once); err != nil || f.Value != 7 {
 			t.Errorf("the retry: %v", err)
 		}
-		time.Sleep(MaxAge)
+
+		// A fetch that is stuck is not in progress.
+		stuck := func(ctx context.Context) (int, error) {
+			<-ctx.Done()
+			return 0, ctx.Err()
+		}
+		_, _, err := r.Get(t.Context(), admission.Holder{}, "stuck", stuck)
+		if err == nil || fsm.ReasonOf(err) != "" {
+			t.Errorf("a stuck fetch: %v", err)
+		}
+		time.Sleep(FetchTimeout)
 	})
 }
