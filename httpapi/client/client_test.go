@@ -160,9 +160,9 @@ func playSubmissions(t *testing.T, c *client.Client) {
 	board, err := client.Call(ctx, c, rest.GetLeaderboard,
 		rest.LeaderboardParams{Hunt: "maze", Consistency: rest.Strong}, nil)
 	check(t, "Leaderboard", err == nil && len(board.Leaderboard) == 1 && board.AsOf != nil, err)
-	board, err = client.Call(ctx, c, rest.GetLeaderboard,
+	_, err = client.Call(ctx, c, rest.GetLeaderboard,
 		rest.LeaderboardParams{Hunt: "maze", Division: "juniors"}, nil)
-	check(t, "Leaderboard of a division", err == nil && len(board.Leaderboard) == 0, err)
+	check(t, "Leaderboard of an unknown division", fsm.KindOf(err) == fsm.Invalid, nil)
 	stats, err := client.Call(ctx, c, rest.GetStats,
 		rest.HuntRead{Hunt: "maze", Consistency: rest.Strong}, nil)
 	check(t, "Stats", err == nil && stats.Submissions["correct"] == 1, err)

@@ -21,6 +21,7 @@ const ACTIONS = [...CONSOLE_ACTIONS, ...PLAYER_ACTIONS];
 const NOT_ACTIONS: [reason: string, calls: RegExp][] = [
   ['it stores nothing', /POST \/v1\/(hunts:\w+|team-imports|hunts\/\{hunt\}\/(runs:find|results\/preview))$/],
   ['it is a dry run', /^admin\/teams\/TeamPage POST .*\/rejudge$/],
+  ['only a node of 2.1 gets it, which oldNode.test.ts tests', /^admin\/editor\/server POST .*\/teams$/],
   ['it only streams a file', /^admin\/cluster\/Backups /],
   ['it changes only this browser’s session', /^(admin|board|player\/data\/earlierRuns).* \/v1\/session/],
   ['no press starts it', /^(offline\/|admin\/editor\/trial |player\/firstRequests )|\/release$/],
