@@ -30,7 +30,7 @@ type Reason string
 // The reasons. Each belongs to one kind.
 const (
 	ReasonStarting       Reason = "starting"        // Unavailable: the node has not started yet
-	ReasonInProgress     Reason = "in_progress"     // Unavailable: the result is being computed, and a retry will get it
+	ReasonInProgress     Reason = "in_progress"     // Unavailable: the result is still being computed
 	ReasonAdminAddress   Reason = "admin_address"   // Forbidden: only the --admin address serves the request
 	ReasonUpgradePending Reason = "upgrade_pending" // Conflict: a feature needs an upgrade to be finalized
 	ReasonInTrash        Reason = "in_trash"        // NotFound: the caller can restore the hunt

@@ -192,9 +192,7 @@ func (a *aggregation) read(
 		oldest = max(oldest, staleness)
 		return nil
 	})
-
-	// The next round continues the mirrors of a failed one, which may have read many rows.
-	if err != nil {
+	if err != nil { // the next round continues these mirrors, which may have read many rows
 		maps.Copy(parts, a.parts)
 		maps.Copy(parts, begun)
 	}

@@ -31,7 +31,8 @@ var aggregateMethod = rpc.Method[aggregateRequest, aggregateResponse]{ID: rpc.ID
 // the request to that aggregator, which is the leader of the partition with the hunt's home slot, and returns the
 // response of Hooks.Aggregate there. The request is repeated if the leader changes, so it must be idempotent.
 func (c *Client) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error) {
-	return c.aggregateAt(ctx, aggregateRequest{Home: c.set.conf.Meta.State().Layout(hunt).Home, Body: request, Hunt: hunt})
+	home := c.set.conf.Meta.State().Layout(hunt).Home
+	return c.aggregateAt(ctx, aggregateRequest{Home: home, Body: request, Hunt: hunt})
 }
 
 // Relay implements engine.Engine.Relay.

@@ -456,7 +456,8 @@ func TestWebhookStopsWhenGone(t *testing.T) {
 	})
 }
 
-func TestWebhookOmitsRemovedEvents(t *testing.T) {
+// Only the deletion of a hunt removes events that a webhook has yet to deliver.
+func TestWebhookDeliversVoidedEvents(t *testing.T) {
 	withWebhook(t, 0, `["clue.solved", "team.changed"]`, func(t *testing.T, h *hookTest) {
 		h.setResponse(always(http.StatusServiceUnavailable))
 		for _, id := range []string{"reset", "deleted", "gone"} {
@@ -470,11 +471,18 @@ func TestWebhookOmitsRemovedEvents(t *testing.T) {
 
 		h.setResponse(nil)
 		time.Sleep(2 * time.Minute)
-		events, _ := h.await(2)
-		for _, e := range events { // each run has the name of the change that it should report
-			if e.Data.Change != string(e.Data.Hunt) {
-				t.Errorf("received %+v", e)
-			}
+		events, _ := h.await(6)
+		var got []string
+		for _, e := range events {
+			got = append(got, fmt.Sprintf("%s %q %s %s", e.Data.Hunt, e.Data.TeamName, e.Type, e.Data.Change))
+		}
+		slices.Sort(got)
+		want := []string{
+			`deleted "" clue.solved `, `deleted "" team.changed deleted`, `deleted "" team.changed submission`,
+			`reset "Red" clue.solved `, `reset "Red" team.changed reset`, `reset "Red" team.changed submission`,
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("received %q", got)
 		}
 	})
 }

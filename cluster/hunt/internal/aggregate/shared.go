@@ -93,11 +93,12 @@ func NewShared[A comparable, V any](
 }
 
 func newSharedRead(s *Server) *sharedRead {
+	start := s.engine.Go
 	return &sharedRead{
 		server:   s,
 		maxAge:   func(*compiled.Hunt) time.Duration { return cache.MaxAge },
-		computed: cache.NewRecentByKey[sharedKey, encoded](s.engine.Go, s.rejected, sharedKey.maxAge, sharedKey.follows),
-		fetched:  cache.NewRecentByKey[sharedKey, any](s.engine.Go, s.rejected, sharedKey.maxAge, sharedKey.follows),
+		computed: cache.NewRecentByKey[sharedKey, encoded](start, s.rejected, sharedKey.maxAge, sharedKey.follows),
+		fetched:  cache.NewRecentByKey[sharedKey, any](start, s.rejected, sharedKey.maxAge, sharedKey.follows),
 		kept: cache.NewLRU[sharedKey](
 			s.huntCache.Memory().Scale(maxKept),
 			s.huntCache.Memory().Scale(admission.AggregateBytes),
@@ -183,11 +184,7 @@ func (s *sharedRead) fetcher(h *compiled.Hunt, key sharedKey) cache.AgedFetch[an
 
 func (s *sharedRead) fetch(ctx context.Context, h *compiled.Hunt, key sharedKey) (any, time.Duration, error) {
 	last, _ := s.kept.Get(key)
-	have := last.hash
-	if s.server.relays(key.maxAge()) {
-		have = 0 // a relay shares a response only among equal requests
-	}
-	resp, err := s.call(ctx, h, key, have)
+	resp, err := s.call(ctx, h, key, last.hash)
 	if err != nil {
 		return nil, 0, err
 	}
