@@ -54,6 +54,8 @@ func withThumbnail(t *testing.T, tune func(*simNode, *cluster.Config), test func
 			return onlyErr(guest.game.Play.Submit(ctx, guest.Session, "k", guess))
 		})
 
+		// A follower drops the thumbnail of a photo that it has yet to apply, and would draw it again on request.
+		time.Sleep(3 * time.Second)
 		for i := range s.nodes {
 			s.cached = append(s.cached, s.draw(i))
 		}

@@ -51,9 +51,10 @@ export function useShift(distance: (first: number) => number) {
   /** Moves the starts, and changes nothing else. */
   const apply = () =>
     send(async (key) => {
+      if (!duration) return;
       const params = { path, header: { 'Idempotency-Key': key } };
       const request = { params, body: { by: duration }, ...withTimeout(LONG_TIMEOUT) };
-      if (duration) await api.POST('/v1/hunts/{hunt}/teams:shift', request);
+      await api.POST('/v1/hunts/{hunt}/teams:shift', request);
     });
   const loading = !starts && !query.error;
   return { loading, starts, by, duration, wanted, setWanted, locked: !!doubtful, send, apply };
