@@ -107,11 +107,11 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Cache = compiled.NewCache(e, conf.Logger, admission.Memory(conf.Memory))
 	s.Editor = editor.New(e, s.Cache, s.Workers, organize.Keys{Engine: e}, conf.SpreadHunts)
 	s.installer = leader.NewInstaller(e, s.Cache, conf.Logger)
-	s.storage = leader.NewStorageMeter(e, s.Cache, conf.Logger)
 	s.periods = leader.NewPeriods(s.meta, conf.Logger)
 	s.Access = access.New(e, s.Cache)
 
 	s.aggregates = aggregate.NewServer(e, s.Cache, conf.Rejected)
+	s.storage = leader.NewStorageMeter(e, s.Cache, s.aggregates, conf.Logger)
 	s.snapshots = standings.NewSnapshots(e, s.Cache, s.aggregates, conf.Rejected)
 	s.values = standings.NewValueCache(e, s.snapshots)
 	s.Standings = standings.New(e, s.Cache, s.aggregates, s.snapshots, s.values)

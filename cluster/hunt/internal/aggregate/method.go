@@ -32,6 +32,7 @@ const (
 	IDLatestSolves   ID = 11
 	IDCodeKeys       ID = 12
 	IDAlbum          ID = 13
+	IDStorageChange  ID = 14
 
 	IDPrizeStatus ID = 80
 	IDSweepPrize  ID = 81

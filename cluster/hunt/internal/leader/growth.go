@@ -41,6 +41,9 @@ var (
 	}
 )
 
+// maxUnrecorded returns the bytes by which the hunts of an owner may grow before they are measured without delay.
+func maxUnrecorded(quota int64) int64 { return max(quota/unrecordedDivisor, catalog.MinBudget/4) }
+
 // ownerGrowth is what this node has proposed for one owner since it last measured the owner's hunts.
 type ownerGrowth struct {
 	measuring admission.Mutex
@@ -108,7 +111,7 @@ func (sm *StorageMeter) AdmitGrowth(
 	// Teams must be able to play while the controller has no leader. Then only each hunt's last budget limits play.
 	byPlayer := cmd.Act == nil
 	growth := sm.growthOf(h.Owner)
-	limit := max(quota/unrecordedDivisor, catalog.MinBudget/4)
+	limit := maxUnrecorded(quota)
 	withinLimit := growth.add(cmd, limit)
 	exempt := byPlayer && sm.recordFailed.Load()
 	if withinLimit || exempt {
@@ -152,6 +155,7 @@ func (sm *StorageMeter) awaitMeasurement(
 func (sm *StorageMeter) recordOwner(ctx context.Context, owner string, growth *ownerGrowth) error {
 	st := sm.meta.State()
 	round := sm.newStorageRound(st, maxGrowthReads)
+	round.urgent = true
 	replicas := sm.engine.Replicas()
 
 	for entry := range st.HuntsOwnedBy(owner, "") {

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/call"
 	"cairn/cluster/hunt/compiled"
+	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/controller/catalog"
@@ -26,14 +26,19 @@ type StorageMeter struct {
 	cache  *compiled.Cache
 	log    *slog.Logger
 
+	announce aggregate.Method[int64, bool] // see serveAnnouncement
+
 	samples      sync.Map    // of storageSample, by storageKey
+	announced    sync.Map    // of *atomic.Int64, by the storageKey of a home; see storageSample.announced
 	growth       sync.Map    // of *ownerGrowth, by owner
 	recordFailed atomic.Bool // the last attempt to record storage has failed; see AdmitGrowth
 }
 
 // NewStorageMeter returns the storage meter of a node.
-func NewStorageMeter(e engine.Engine, cache *compiled.Cache, log *slog.Logger) *StorageMeter {
-	return &StorageMeter{engine: e, meta: e.Metadata(), cache: cache, log: log}
+func NewStorageMeter(e engine.Engine, cache *compiled.Cache, server *aggregate.Server, log *slog.Logger) *StorageMeter {
+	sm := &StorageMeter{engine: e, meta: e.Metadata(), cache: cache, log: log}
+	sm.announce = aggregate.NewMethod(server, aggregate.IDStorageChange, sm.serveAnnouncement)
+	return sm
 }
 
 // One call of Record reports at most maxRecordedHunts hunts. Measuring a spread hunt takes a read of all
@@ -42,22 +47,6 @@ const (
 	maxRecordedHunts = 1000
 	maxSpreadReads   = 16
 )
-
-// storageKey identifies one partition's part of a spread hunt.
-type storageKey struct {
-	partition fsm.PartitionID
-	hunt      fsm.Incarnation
-}
-
-// storageSample is what a partition's leader saw when it last measured a spread hunt. The leader measures the hunt
-// again only when the sample changes.
-type storageSample struct {
-	local catalog.Storage
-	// recorded is the controller's value, and is set only in the hunt's home partition. An older report of one leader
-	// can arrive after a newer report of another leader. So whenever the controller's value changes, the home
-	// partition's leader measures the hunt again.
-	recorded catalog.Storage
-}
 
 // localStorage returns what one partition holds of a hunt, multiplied by factor. It returns false if the partition has
 // not loaded the hunt.
@@ -111,9 +100,11 @@ func (sm *StorageMeter) Record(ctx context.Context) {
 		sm.engine.Delegate(ctx, parts[0].entry.ID, job, measure)
 	}
 
-	for key := range sm.samples.Range {
-		if !led[key.(storageKey)] {
-			sm.samples.Delete(key)
+	for _, byKey := range []*sync.Map{&sm.samples, &sm.announced} {
+		for key := range byKey.Range {
+			if !led[key.(storageKey)] {
+				byKey.Delete(key)
+			}
 		}
 	}
 }
@@ -144,6 +135,7 @@ type storageRound struct {
 	cmd       catalog.RecordStorage
 	samples   map[storageKey]storageSample
 	readsLeft int
+	urgent    bool // a command waits for the round
 	// precision multiplies a partition's part of a spread hunt before it is rounded. Otherwise a hunt could keep
 	// 127 KiB, which rounds to 0, in each of hundreds of partitions, and no leader would ever see its sample change.
 	precision int64
@@ -202,40 +194,17 @@ func (s *storageRound) measure(ctx context.Context, r engine.Replica, entry *cat
 		factor = 1
 	}
 
-	var sample storageSample
+	var local catalog.Storage
 	var loaded, home bool
 	r.View(func(m *partition.Machine) {
-		sample.local, loaded = localStorage(m, compiled.RefOf(entry), factor)
+		local, loaded = localStorage(m, compiled.RefOf(entry), factor)
 		home = m.Info().Range.Contains(entry.Layout.Home)
 	})
 	switch {
 	case !loaded || (entry.Layout.Small && !home):
 		return entry.Storage
 	case entry.Layout.Small:
-		return sample.local
-	case home:
-		sample.recorded = entry.Storage
+		return local
 	}
-
-	key := storageKey{r.ID(), entry.Incarnation}
-	stored, _ := s.meter.samples.Load(key)
-	if last, _ := stored.(storageSample); sample == last || s.readsLeft == 0 {
-		return entry.Storage
-	}
-
-	s.readsLeft--
-	scope := view.Scope{Hunt: compiled.RefOf(entry)}
-	parts, _, err := call.ReadAll(ctx, s.meter.engine, scope, engine.Default, view.GetStorage{})
-	if err != nil {
-		return entry.Storage
-	}
-	s.samples[key] = sample
-
-	var sum view.Storage
-	for _, part := range parts {
-		sum.State += part.State
-		sum.Files += part.Files
-		sum.Photos += part.Photos
-	}
-	return catalog.NewStorage(sum.State, sum.Files, sum.Photos)
+	return s.measureSpread(ctx, storageKey{r.ID(), entry.Incarnation}, entry, local, home)
 }
