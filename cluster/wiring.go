@@ -172,6 +172,7 @@ func (p *Parts) buildDataPlane(ctx context.Context) (err error) {
 		Resolve:    p.Book.Resolve,
 		ProbeKinds: []uint8{uint8(rpc.IDPing)},
 		Member:     p.Book.Allows,
+		Patience:   p.Clock.Patience.Extra,
 		Events:     events,
 	})
 	if err != nil {
@@ -530,7 +531,7 @@ func (p *Parts) raftConfig(name string) raftgroup.Config {
 		Trailing:   p.Config.Trailing,
 		Now:        p.Clock.Now,
 		Phase:      p.Config.Phase,
-		Overloaded: p.Clock.Patience.Overloaded,
+		Patience:   &p.Clock.Patience,
 		Logger:     p.log,
 		Fatal:      p.Config.Fatal,
 		PurgeDelay: p.Config.PurgeDelay,

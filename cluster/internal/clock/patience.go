@@ -16,8 +16,8 @@ const (
 	queuesPerCall = 6
 	// minPatience is the least patience that counts, so that a node with CPU time to spare has exactly its timeouts.
 	minPatience = 100 * time.Millisecond
-	// maxPatience is about the time after which Raft replaces a silent leader without any help.
-	maxPatience = 4 * time.Second
+	// MaxPatience is about the time after which Raft replaces a silent leader without any help.
+	MaxPatience = 4 * time.Second
 	// patienceHalfLife is how quickly patience is forgotten.
 	patienceHalfLife = 10 * time.Second
 )
@@ -44,7 +44,7 @@ func (p *Patience) Measure() {
 func (p *Patience) Record(wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if needed := min(queuesPerCall*wait, maxPatience); needed > p.current() {
+	if needed := min(queuesPerCall*wait, MaxPatience); needed > p.current() {
 		p.peak, p.at = needed, time.Now()
 	}
 }
@@ -61,6 +61,6 @@ func (p *Patience) Extra() time.Duration {
 
 // Overloaded reports whether the node should spare itself the periodic messages that its patience makes unnecessary:
 // those may then be OverloadedSpacing times as far apart.
-func (p *Patience) Overloaded() bool { return p.Extra() >= maxPatience/2 }
+func (p *Patience) Overloaded() bool { return p.Extra() >= MaxPatience/2 }
 
 func (p *Patience) current() time.Duration { return p.peak >> (time.Since(p.at) / patienceHalfLife) }

@@ -24,9 +24,9 @@ func TestPatience(t *testing.T) {
 		want(600*time.Millisecond, false)
 
 		p.Record(time.Hour) // a suspended laptop
-		want(maxPatience, true)
+		want(MaxPatience, true)
 		time.Sleep(2 * patienceHalfLife)
-		want(maxPatience/4, false)
+		want(MaxPatience/4, false)
 		time.Sleep(4 * patienceHalfLife)
 		want(0, false)
 	})

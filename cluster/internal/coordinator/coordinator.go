@@ -125,13 +125,13 @@ func (c *Coordinator) Run(ctx context.Context) {
 	})
 
 	wg.Go(func() {
-		for c.conf.Clock.AwaitTick(ctx, historyInterval) {
+		for c.conf.Clock.AwaitTick(ctx, c.spaced(historyInterval)) {
 			c.mergeHistory()
 		}
 	})
 
 	wg.Go(func() {
-		for c.conf.Clock.AwaitTick(ctx, planInterval) {
+		for c.conf.Clock.AwaitTick(ctx, c.spaced(planInterval)) {
 			if st := c.conf.Meta.State(); c.active(st) {
 				c.plan(ctx, st, time.Now())
 				c.finishDecommissions(st)
@@ -141,13 +141,21 @@ func (c *Coordinator) Run(ctx context.Context) {
 	})
 
 	wg.Go(func() {
-		for c.conf.Clock.AwaitTick(ctx, snapshotInterval) {
+		for c.conf.Clock.AwaitTick(ctx, c.spaced(snapshotInterval)) {
 			c.registerSnapshots()
 		}
 	})
 
 	wg.Wait()
 	c.splits.wg.Wait()
+}
+
+// spaced returns the interval of a loop that works on the heartbeats, which are fewer while this node is overloaded.
+func (c *Coordinator) spaced(interval time.Duration) time.Duration {
+	if c.conf.Clock.Patience.Overloaded() {
+		return clock.OverloadedSpacing * interval
+	}
+	return interval
 }
 
 // active reports whether this node should make decisions for the cluster: it leads the controller of a bootstrapped

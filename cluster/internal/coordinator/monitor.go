@@ -234,6 +234,7 @@ func (m *monitor) record(msg *heartbeat.Message, now time.Time) heartbeat.Respon
 		return heartbeat.Response{Unreachable: true}
 	}
 	m.detector.RecordHeartbeat(id, now)
+	m.detector.Excuse(id, min(max(msg.Patience, 0), clock.MaxPatience), now)
 
 	// Clock offsets are comparable only if they were measured against the same clock. After a change of the leader, a
 	// heartbeat may still carry an offset from the previous leader's clock.

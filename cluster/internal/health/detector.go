@@ -68,6 +68,8 @@ type node struct {
 	flaps        int       // recent failures
 	lastFailure  time.Time // time of the last failure
 
+	excused time.Duration // see Excuse
+
 	// Performance; see Classify.
 	slow       condition
 	busy       condition
@@ -177,9 +179,12 @@ func (d *Detector) Check(members []Member, now time.Time) Result {
 // SetPatience extends Config.SuspectAfter and Config.DownAfter by extra; see clock.Patience.
 func (d *Detector) SetPatience(extra time.Duration) { d.patience = extra }
 
+// Excuse says that the next heartbeat of a node may be late by extra, because that node lacks CPU time.
+func (d *Detector) Excuse(id fsm.NodeID, extra time.Duration, now time.Time) { d.node(id, now).excused = extra }
+
 // silence returns the part of a node's silence that counts against it.
 func (d *Detector) silence(n *node, now time.Time) time.Duration {
-	return now.Sub(n.lastSeen) - d.patience
+	return now.Sub(n.lastSeen) - d.patience - n.excused
 }
 
 // State returns a node's state at now. A node can be Down before the log records it.
@@ -199,7 +204,7 @@ func (d *Detector) State(id fsm.NodeID, now time.Time) State {
 func (d *Detector) Dead(id fsm.NodeID, downFor time.Duration, now time.Time, timeout time.Duration) bool {
 	// A node that has returned stays down in the log until it has recovered. It still has its replicas.
 	silence := now.Sub(d.node(id, now).lastSeen)
-	stillSilent := silence >= d.conf.SuspectAfter+d.patience
+	stillSilent := d.silence(d.node(id, now), now) >= d.conf.SuspectAfter
 
 	// downFor is too short if the clocks have been set back since the log entry was written, so the
 	// silence that this detector observed counts too.

@@ -101,6 +101,15 @@ func TestPatience(t *testing.T) {
 	s.want(t, "21s b up")
 }
 
+// TestExcuse checks that the detector waits longer for a node that has said that it is late, and only for that node.
+func TestExcuse(t *testing.T) {
+	s := newScenario("a", "b", "c")
+	s.advance(10*time.Second, "a", "b", "c")
+	s.d.Excuse("b", 2*time.Second, s.now)
+	s.advance(4*time.Second, "a")
+	s.want(t, "11.5s suspects [c]", "13.5s suspects [b c]")
+}
+
 // TestGrace checks that a new leader gives nodes time to find it.
 func TestGrace(t *testing.T) {
 	s := newScenario("a", "b")

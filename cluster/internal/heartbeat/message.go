@@ -93,6 +93,8 @@ type Message struct {
 	// that long. Capacity is Cores, or the sender's CPU quota if that is lower. Version 2.1.0 sends neither.
 	SustainedCPU float64 `cbor:"233,keyasint,omitempty"`
 	Capacity     float64 `cbor:"234,keyasint,omitempty"`
+	// Patience is the sender's clock.Patience, by which its next heartbeat may be late.
+	Patience time.Duration `cbor:"22,keyasint,omitempty"`
 	// History is the sender's part of the cluster's history.
 	History history.Report `cbor:"232,keyasint,omitempty"`
 	// Uptime is zero until the sender is part of a working cluster.

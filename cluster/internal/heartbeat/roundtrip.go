@@ -18,7 +18,7 @@ const maxRoundTrip = MaxAge
 // measureLinks updates Message.RoundTrip once per interval until ctx ends. The controller's leader compares the nodes'
 // round trips, and bars a node with a slow link from leading.
 func (s *Sender) measureLinks(ctx context.Context) {
-	for s.conf.Clock.AwaitTick(ctx, Interval(s.conf.Meta.State())) {
+	for s.conf.Clock.AwaitTick(ctx, s.interval()) {
 		s.roundTrip.Store(int64(s.shortestRoundTrip(ctx)))
 	}
 }

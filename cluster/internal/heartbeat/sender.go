@@ -150,6 +150,7 @@ func (s *Sender) measure(warnings func() []condition.Warning) *Message {
 	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time()}
 	m.CPU, m.Cores = s.conf.CPU()
 	m.Stall, m.MeanStall = s.stall.take()
+	m.Patience = s.conf.Clock.Patience.Extra()
 	m.RoundTrip = time.Duration(s.roundTrip.Swap(0))
 	m.Free, _ = dir.Free() // 0 if unknown
 	m.Space = dir.Space()

@@ -21,6 +21,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"cairn/cluster/admission"
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/raftgroup"
@@ -33,6 +35,10 @@ import (
 
 // Name names the controller group in logs, metrics and the data directory.
 const Name = "controller"
+
+// cachedEntries is how many of the newest entries are kept in memory. Raft reads the newest entry for each append to
+// each node, which would otherwise decode it from the database.
+const cachedEntries = 16
 
 // Config configures a Group. All fields are required.
 type Config struct {
@@ -193,7 +199,7 @@ func (g *Group) Open(ctx context.Context, hooks Hooks) error {
 	conf.Name = Name
 	conf.Replica = id.Replica()
 	conf.Machine = g.machine
-	conf.Logs = log
+	conf.Logs, _ = raft.NewLogCache(cachedEntries, log) // fails only without a capacity
 	conf.Stable = log
 	conf.Snapshots = snaps
 	conf.CheckVoter = g.hooks.CheckVoter

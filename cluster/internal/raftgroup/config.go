@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"cairn/cluster/internal/clock"
 	"cairn/fsm"
 )
 
@@ -81,8 +82,8 @@ type Config struct {
 
 	// Phase shifts the node's ticks, at which heartbeats are sent; see clock.Next.
 	Phase time.Duration
-	// Overloaded, which may be nil, reports whether non-voters should get fewer heartbeats; see clock.Patience.
-	Overloaded func() bool
+	// Patience, which may be nil, extends the lease, and gives non-voters fewer heartbeats; see heartbeat.go.
+	Patience *clock.Patience
 	// Logger receives the library's log messages.
 	Logger *slog.Logger
 

@@ -22,6 +22,14 @@ type configEntry struct {
 	index uint64
 	term  uint64 // 0 once it is committed
 	conf  raft.Configuration
+
+	parsed Configuration // the result of configuration
+	err    error
+}
+
+func newConfigEntry(index, term uint64, conf raft.Configuration) configEntry {
+	parsed, err := configuration(index, conf)
+	return configEntry{index, term, conf, parsed, err}
 }
 
 // newest returns the newest configuration in the log, and whether it is known to be committed. An uncommitted
@@ -67,7 +75,7 @@ func (c *configTracker) observe(l *raft.Log) {
 	// Raft also reads old entries, to send them to followers.
 	isNew := l.Index > c.committed.index && (len(c.stored) == 0 || l.Index > c.stored[len(c.stored)-1].index)
 	if isNew {
-		c.stored = append(c.stored, configEntry{l.Index, l.Term, raft.DecodeConfiguration(l.Data)})
+		c.stored = append(c.stored, newConfigEntry(l.Index, l.Term, raft.DecodeConfiguration(l.Data)))
 	}
 }
 
@@ -86,7 +94,7 @@ func (c *configTracker) commit(index uint64, conf raft.Configuration, through ui
 	defer c.mu.Unlock()
 	c.stored = slices.DeleteFunc(c.stored, func(l configEntry) bool { return l.index <= through })
 	if index >= c.committed.index {
-		c.committed = configEntry{index: index, conf: conf}
+		c.committed = newConfigEntry(index, 0, conf)
 	}
 }
 

@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -147,9 +148,9 @@ func newGroup(c Config) *Group {
 	g.trans.onSuperseded = c.OnSuperseded
 	g.trans.wall = c.Now
 	g.trans.phase = c.Phase
-	if c.Overloaded != nil {
-		g.trans.spares = func(to raft.ServerID) bool { return c.Overloaded() && g.isNonvoter(to) }
-	}
+	g.trans.patience = cmp.Or(c.Patience, g.trans.patience)
+	g.trans.isNonvoter = g.isNonvoter
+	g.trans.leaseOverrun = g.leaseOverrun
 	g.trans.waitDurable = g.log.waitDurable
 	g.trans.committedPrefix = g.committedPrefix
 	g.trans.termOf = g.log.termOf

@@ -195,13 +195,17 @@ func (g *Group) ConfirmWedged() bool {
 // state after each observation, always ends up with the current state.
 func (g *Group) watch(ctx context.Context, seen <-chan raft.Observation) {
 	defer g.running.Done()
-	for {
+	for led := uint64(0); ; {
 		if leads := g.Leads(); g.leading.Load() != leads {
 			if leads {
+				led = g.Term()
 				g.leaderStartIndex.Store(g.raft.LastIndex())
 			}
 			g.leading.Store(leads)
 			g.leadershipChanged(leads)
+			if !leads {
+				g.reclaim(led)
+			}
 		}
 
 		select {

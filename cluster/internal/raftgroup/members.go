@@ -35,12 +35,12 @@ func (c Configuration) Has(r fsm.Replica) (Server, bool) {
 	return Server{}, false
 }
 
-// Configuration returns the newest configuration this replica knows.
+// Configuration returns the newest configuration this replica knows. Its Servers must not be modified.
 func (g *Group) Configuration() (Configuration, error) {
 	newest, committed := g.fsm.configs.newest()
-	c, err := configuration(newest.index, newest.conf)
+	c := newest.parsed
 	c.Committed = committed
-	return c, err
+	return c, newest.err
 }
 
 // AddedSince reports whether this replica is a member of a configuration that is newer than reported, which came from a

@@ -49,6 +49,7 @@ type Peer struct {
 	TransferFailed       bool      // a leadership transfer to it failed
 	AppendsSinceTransfer int       // appends that it has responded to since then
 
+	beating bool // a heartbeat of Transport.vouch is in flight
 	delivery
 	checkState
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"math/rand/v2"
 	"net"
 	"sync/atomic"
@@ -78,7 +77,11 @@ type Transport struct {
 	describeLog func(term uint64, rejectedAt time.Time) (logCheck, error)
 	checkLog    func(leader fsm.NodeID, term uint64, check logCheck) error
 
-	spares func(to raft.ServerID) bool // reports whether a follower gets fewer heartbeats; may be nil
+	// See heartbeat.go.
+	patience     *clock.Patience
+	isNonvoter   func(raft.ServerID) bool
+	leaseOverrun func() (_ time.Duration, known bool)
+	vouchedIn    atomic.Uint64 // the last term in which vouch has returned true
 
 	checkVoter func(context.Context, fsm.NodeID) error // see Config.CheckVoter
 
@@ -119,6 +122,7 @@ func NewTransport(group uint32, local fsm.Replica, l Link, unsent error, beat ti
 		now:             time.Now,
 		wall:            time.Now,
 		beat:            beat,
+		patience:        new(clock.Patience),
 		waitDurable:     func(uint64) error { return nil },
 		committedPrefix: func() (index, term uint64) { return 0, 0 },
 		applied:         func() uint64 { return 0 },
@@ -188,7 +192,18 @@ func (t *Transport) call(
 func (t *Transport) AppendEntries(
 	id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse,
 ) error {
-	heartbeat := q.PrevLogEntry == 0 && len(q.Entries) == 0
+	if isHeartbeat(q) && t.vouch(id, to, q) {
+		*p = raft.AppendEntriesResponse{Term: q.Term, Success: true}
+		return nil
+	}
+	return t.sendAppend(id, to, q, p)
+}
+
+// sendAppend is AppendEntries without vouch.
+func (t *Transport) sendAppend(
+	id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse,
+) error {
+	heartbeat := isHeartbeat(q)
 	if heartbeat {
 		t.awaitBeat(q.Term, id, string(to))
 	} else if err := t.awaitAppend(id, q); err != nil {
@@ -201,7 +216,9 @@ func (t *Transport) AppendEntries(
 	w := wire.Writer{B: make([]byte, 0, headerBytes+entryBytes*len(q.Entries)+sizeOf(q.Entries))}
 	env := t.envelope(to)
 	current := !heartbeat && t.commitIsCurrent(q.Term, q.LeaderCommitIndex)
-	if !heartbeat && !current {
+	if current {
+		env.sent = t.backdate(q.Term, env.sent)
+	} else if !heartbeat {
 		env.sent = 0
 	}
 	env.append(&w)
@@ -343,34 +360,6 @@ func trim(q *raft.AppendEntriesRequest) {
 			q.Entries = q.Entries[:i]
 			return
 		}
-	}
-}
-
-// beatsPerTimeout is the number of heartbeat intervals in a heartbeat timeout. The default lease
-// spans three.
-const beatsPerTimeout = 4
-
-// awaitBeat delays a heartbeat until the node's next tick. Raft sends one per group and follower
-// at random intervals of 10 to 20% of the heartbeat timeout; aligning them lets the heartbeats,
-// and their responses, share a network write. A follower that has not responded for an interval
-// gets its heartbeat immediately, so that it learns of a new leader quickly.
-func (t *Transport) awaitBeat(term uint64, id raft.ServerID, to string) {
-	now := t.now()
-	if t.beat <= 0 || now.Sub(t.progress.Peer(term, to).LastResponse) >= t.beat {
-		return
-	}
-
-	interval, phase := t.beat, t.phase
-	if t.spares != nil && t.spares(id) {
-		// The followers take turns, because the heartbeats to all of them at once would delay those of the voters.
-		interval *= clock.OverloadedSpacing
-		phase += time.Duration(crc32.ChecksumIEEE([]byte(to))%clock.OverloadedSpacing) * t.beat
-	}
-	beat := time.NewTimer(clock.Next(interval, phase))
-	defer beat.Stop()
-	select {
-	case <-beat.C:
-	case <-t.ctx.Done():
 	}
 }
 

@@ -67,7 +67,7 @@ func (c *callConn) start() {
 	wg := &c.peer.link.wg
 	wg.Go(func() { c.fail(c.read()) })
 	wg.Go(func() { c.fail(c.write()) })
-	wg.Go(func() { c.fail(c.keepalive.watch(c.done, callerIdleTicks, c.ping)) })
+	wg.Go(func() { c.fail(c.keepalive.watch(c.done, callerIdleTicks, c.peer.link.conf.Patience, c.ping)) })
 }
 
 // call sends a request and waits for its response. limit is the most calls that may be pending on the connection.
@@ -197,7 +197,17 @@ func (c *callConn) write() error {
 	}
 }
 
-func (c *callConn) ping() { c.control(header{typ: typePing}) }
+// ping is called for a connection that has been idle for so many ticks, and reports whether it has sent a ping.
+func (c *callConn) ping(idle int) bool {
+	c.mu.Lock()
+	unused := len(c.waiting) == 0
+	c.mu.Unlock()
+	if unused && idle < sparePingAfter && c.peer.link.conf.Patience() > 0 {
+		return false
+	}
+	c.control(header{typ: typePing})
+	return true
+}
 
 // control queues a frame without a body, such as a ping or a cancellation. It never blocks: if the outbox cannot take
 // the frame, it closes the connection.

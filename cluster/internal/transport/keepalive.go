@@ -14,6 +14,9 @@ const (
 	keepaliveTick = time.Second
 	// pingAfter is the number of idle ticks after which the dialing side pings.
 	pingAfter = 2
+	// sparePingAfter replaces pingAfter on a node that lacks CPU time, while no call waits for a response. A node can
+	// have a connection to every other node, whose pings would take a part of that time.
+	sparePingAfter = 8
 	// callerIdleTicks is the number of idle ticks after which the dialing side closes the
 	// connection: 5 to 6 seconds, or up to a second less on a new connection.
 	callerIdleTicks = 5
@@ -42,10 +45,13 @@ func (r *keepaliveReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// watch returns errKeepalive after limit idle ticks, or errClosed when done is closed. It calls
-// ping on every idle tick from pingAfter on.
-func (p *keepalive) watch(done <-chan struct{}, limit int, ping func()) error {
-	for idle := 0; idle < limit; {
+// watch returns errKeepalive once the connection has been idle for limit ticks and the node's patience, or errClosed
+// when done is closed. It calls ping on every idle tick from pingAfter on. If ping declines, by returning false, that
+// tick does not count toward the limit.
+func (p *keepalive) watch(
+	done <-chan struct{}, limit int, patience func() time.Duration, ping func(idle int) bool,
+) error {
+	for idle, declined := 0, 0; idle-declined < limit+int(patience()/keepaliveTick); {
 		select {
 		case <-done:
 			return errClosed
@@ -54,10 +60,10 @@ func (p *keepalive) watch(done <-chan struct{}, limit int, ping func()) error {
 
 		idle++
 		if p.active.Swap(false) {
-			idle = 0
+			idle, declined = 0, 0
 		}
-		if idle >= pingAfter {
-			ping()
+		if idle >= pingAfter && !ping(idle) {
+			declined++
 		}
 	}
 	return errKeepalive

@@ -65,6 +65,8 @@ type Config struct {
 	// ProbeKinds are the kinds of liveness probes. They may exceed the limit on calls in flight,
 	// so that they get through a saturated connection.
 	ProbeKinds []uint8
+	// Patience returns the time by which the keepalives wait longer; see clock.Patience. Nil means none.
+	Patience func() time.Duration
 	// Events receives connection events.
 	Events EventListener
 }
@@ -83,6 +85,9 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.Now == nil {
 		c.Now = time.Now
+	}
+	if c.Patience == nil {
+		c.Patience = func() time.Duration { return 0 }
 	}
 
 	c.Events = c.Events.withDefaults()

@@ -175,7 +175,7 @@ func (s *serverConn) run(h header) {
 	defer close(s.work)
 	defer s.fail()
 	s.link.wg.Go(func() {
-		s.keepalive.watch(s.ctx.Done(), serverIdleTicks, func() {})
+		s.keepalive.watch(s.ctx.Done(), serverIdleTicks, s.link.conf.Patience, func(int) bool { return true })
 		s.fail()
 	})
 

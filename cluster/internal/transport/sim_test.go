@@ -77,6 +77,32 @@ func TestIdle(t *testing.T) {
 	})
 }
 
+// TestPatientKeepalive checks that a node without spare CPU pings less, and waits longer for a peer that is silent.
+func TestPatientKeepalive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const patience = 3 * time.Second
+		n := newMemNet()
+		r := newRig(t, n)
+		r.start("b", nil)
+		a := r.start("a", func(c *setup) { c.Patience = func() time.Duration { return patience } })
+		if err := ping(t, a, "b"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		if pings, _ := a.Keepalives(); pings > 60/sparePingAfter || openConns(a) != 1 {
+			t.Errorf("%d pings in a minute, and %d connections", pings, openConns(a))
+		}
+
+		n.blackhole.Store(true)
+		start := time.Now()
+		err := ping(t, a, "b")
+		if extra := time.Since(start) - patience; !errors.Is(err, ErrLost) ||
+			extra < (callerIdleTicks-pingAfter)*keepaliveTick || extra > (callerIdleTicks+1)*keepaliveTick {
+			t.Errorf("after the patience and %v: %v", extra, err)
+		}
+	})
+}
+
 // TestLongCall checks that a call without a deadline never times out on a live connection.
 func TestLongCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
