@@ -4,6 +4,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
 )
 
 // A query delays Apply while it runs, so these constants limit the steps that it spends on evaluating unlocks.
@@ -39,6 +40,16 @@ func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error)
 	})
 
 	s.Keys = view.FirstKeys(s.Keys, q.Limit)
+	if layout, _ := r.m.Layout(r.scope.Hunt); r.m.Info().Range.Contains(layout.Home) {
+		q.Rows = q.HomeRows
+	}
+	if q.After == "" && s.Next == "" { // the rows then take no more steps than the scan did
+		for _, key := range s.Keys[:min(len(s.Keys), q.Rows)] {
+			t, _ := h.Teams.Get(key.Team)
+			row := reportTeam(&state.Unlocks{H: &h.Ruleset, T: t}, now)
+			s.Rows = append(s.Rows, wire.Marshal(&row))
+		}
+	}
 	return s, nil
 }
 

@@ -21,7 +21,7 @@ func ReadAttendance(ctx context.Context, e engine.Engine, h *compiled.Hunt) (a A
 	clues := max(len(h.Document.Clues), 1)
 	limit := min(MaxProgressTeams, maxQueryCells/clues)
 	p := &Progress{At: e.Metadata().Now()}
-	keys, _, err := scanProgress(ctx, e, h.Ref(), view.ProgressFilter{}, limit, engine.Default, p)
+	keys, _, _, err := scanProgress(ctx, e, h.Ref(), view.ScanProgress{Teams: scanStep, Limit: limit}, engine.Default, p)
 	if err != nil || len(keys) == 0 {
 		return a, err
 	}
@@ -32,7 +32,7 @@ func ReadAttendance(ctx context.Context, e engine.Engine, h *compiled.Hunt) (a A
 	}
 	a.Finished = present(int(view.ClockFinished)) + p.Done
 
-	rows, _, err := progressRows(ctx, e, h.Ref(), keys, p.At, engine.Default)
+	rows, _, err := progressRows(ctx, e, h.Ref(), keys, nil, p.At, engine.Default)
 	for _, row := range rows {
 		if !row.Absent && row.Team.Kind != view.Test && row.Team.Status == view.Active {
 			a.Names = append(a.Names, row.Team.Name)

@@ -2,6 +2,8 @@ package standings
 
 import (
 	"context"
+	"fmt"
+	"math"
 	"slices"
 	"sync"
 
@@ -14,6 +16,7 @@ import (
 	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
 )
 
 // Limits of a Progress report. It lists fewer teams than were requested if teams times
@@ -65,7 +68,8 @@ type CheckIn struct {
 //
 // No index has that order, because unlock times are derived and not stored. So the partitions are read twice. A scan
 // finds the first teams, in bounded steps between which a partition applies entries, and only the rows of those teams
-// are then built. A team that advances in between keeps its position until the next report.
+// are then built. A team that advances in between keeps its position until the next report. On many partitions, the scan
+// usually brings those rows; see earlyRows.
 func (s *Service) Progress(
 	ctx context.Context, session *access.Session, f view.ProgressFilter, limit int, c engine.Consistency,
 ) (*Progress, error) {
@@ -82,7 +86,12 @@ func (s *Service) Progress(
 
 	ctx = engine.WithScatterBarriers(ctx)
 	out := &Progress{At: s.meta.Now()}
-	keys, age, err := scanProgress(ctx, s.engine, session.Ref(), f, limit+1, c, out)
+	query := view.ScanProgress{Filter: f, Teams: scanStep, Limit: limit + 1}
+	if early := s.earlyRows(session.Ref(), limit); early > 0 {
+		query.Rows = min(early, maxQueryCells/clues)
+		query.HomeRows = min(early+fsm.HomeTeams, maxQueryCells/clues)
+	}
+	keys, early, age, err := scanProgress(ctx, s.engine, session.Ref(), query, c, out)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +100,7 @@ func (s *Service) Progress(
 	session.Observe(age)
 
 	for chunk := range slices.Chunk(keys, maxQueryCells/clues) {
-		rows, age, err := progressRows(ctx, s.engine, session.Ref(), chunk, out.At, c)
+		rows, age, err := progressRows(ctx, s.engine, session.Ref(), chunk, early, out.At, c)
 		if err != nil {
 			return nil, err
 		}
@@ -106,16 +115,30 @@ func (s *Service) Progress(
 	return out, nil
 }
 
-// scanProgress returns the first limit keys of all partitions, and sets the counts of p.
+// earlyRows returns how many rows each partition sends with its scan, for a report of limit teams.
+//
+// A read of many partitions waits for the slowest, and a second read would wait again. Apart from a hunt's first
+// teams, which are in its home, teams are placed by a hash. So the number of a report's teams in one partition hardly
+// ever exceeds its mean by four standard deviations.
+func (s *Service) earlyRows(hunt fsm.HuntRef, limit int) int {
+	st := s.meta.State()
+	if st.Layout(hunt).Small || st.PartitionCount() <= partitionsPerSecond {
+		return 0
+	}
+	mean := float64(limit) / float64(st.PartitionCount())
+	return int(math.Ceil(mean + 4*math.Sqrt(mean)))
+}
+
+// scanProgress returns the first q.Limit keys of all partitions and the encoded rows that came with them, and sets the
+// counts of p.
 func scanProgress(
-	ctx context.Context, e engine.Engine, h fsm.HuntRef, f view.ProgressFilter, limit int,
-	c engine.Consistency, p *Progress,
-) (keys []view.ProgressKey, oldest engine.Staleness, err error) {
+	ctx context.Context, e engine.Engine, h fsm.HuntRef, q view.ScanProgress, c engine.Consistency, p *Progress,
+) (keys []view.ProgressKey, rows map[fsm.TeamID][]byte, oldest engine.Staleness, err error) {
 	scanPartition := func(read engine.ReadFunc) (part view.ProgressScan, _ error) {
-		for {
-			step, _, err := call.Read(read, view.Scope{Hunt: h, Now: p.At},
-				view.ScanProgress{Filter: f, After: part.Next, Teams: scanStep, Limit: limit})
-			part.Keys = view.FirstKeys(append(part.Keys, step.Keys...), limit)
+		for q := q; ; q.After = part.Next {
+			step, _, err := call.Read(read, view.Scope{Hunt: h, Now: p.At}, q)
+			part.Keys = view.FirstKeys(append(part.Keys, step.Keys...), q.Limit)
+			part.Rows = step.Rows
 			part.Next = step.Next
 			part.Totals.Add(step.Totals)
 			part.Test.Add(step.Test)
@@ -129,7 +152,11 @@ func scanProgress(
 	}
 
 	parts, oldest, err := engine.Gather(ctx, e, h, c, scanPartition)
+	rows = map[fsm.TeamID][]byte{}
 	for _, part := range parts {
+		for i := range min(len(part.Rows), len(part.Keys)) {
+			rows[part.Keys[i].Team] = part.Rows[i]
+		}
 		keys = append(keys, part.Keys...)
 		p.Totals.Add(part.Totals)
 		p.Test.Add(part.Test)
@@ -137,22 +164,35 @@ func scanProgress(
 		p.Done += part.Done
 		p.NextChange = view.Sooner(p.NextChange, part.NextChange, p.At)
 	}
-	return view.FirstKeys(keys, limit), oldest, err
+	return view.FirstKeys(keys, q.Limit), rows, oldest, err
 }
 
-// progressRows reads the rows of the teams in keys. A team that does not exist has none.
+// progressRows returns the rows of the teams in keys, and reads those that early lacks. A team that does not exist has
+// none.
 func progressRows(
-	ctx context.Context, e engine.Engine, h fsm.HuntRef, keys []view.ProgressKey, now fsm.Time, c engine.Consistency,
+	ctx context.Context, e engine.Engine, h fsm.HuntRef, keys []view.ProgressKey, early map[fsm.TeamID][]byte,
+	now fsm.Time, c engine.Consistency,
 ) (rows map[fsm.TeamID]*view.TeamProgress, oldest engine.Staleness, err error) {
-	ids := make([]fsm.TeamID, len(keys))
-	for i, key := range keys {
-		ids[i] = key.Team
+	rows = map[fsm.TeamID]*view.TeamProgress{}
+	var ids []fsm.TeamID
+	for _, key := range keys {
+		encoded, came := early[key.Team]
+		if !came {
+			ids = append(ids, key.Team)
+			continue
+		}
+		rows[key.Team] = new(view.TeamProgress)
+		if err := wire.Unmarshal(encoded, rows[key.Team]); err != nil {
+			return nil, 0, fmt.Errorf("decode a row of progress: %w", err)
+		}
 	}
+	if len(ids) == 0 {
+		return rows, 0, nil
+	}
+
 	list, oldest, err := readTeamRows(ids, func(ids []fsm.TeamID) ([][]view.TeamProgress, engine.Staleness, error) {
 		return listProgress(ctx, e, view.Scope{Hunt: h, Now: now}, ids, c)
 	})
-
-	rows = map[fsm.TeamID]*view.TeamProgress{}
 	for i := range list {
 		rows[list[i].Team.ID] = &list[i]
 	}

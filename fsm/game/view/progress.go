@@ -61,6 +61,9 @@ type ProgressScan struct {
 	Next   fsm.TeamID     `cbor:"3,keyasint,omitempty"` // the last team that was scanned; empty at the end
 	// NextChange is when a team's clock next changes its state if there is no event until then; zero if no clock does.
 	NextChange fsm.Time `cbor:"4,keyasint,omitempty"`
+	// Rows has the TeamProgress of the first of Keys, if ScanProgress.Rows asked for them. They are in the tagged
+	// encoding, so that the caller decodes only those that it needs.
+	Rows [][]byte `cbor:"5,keyasint,omitempty"`
 
 	// These count some teams of Totals again. A team is in at most one of these counts, the first that applies.
 	Test   ProgressTotals `cbor:"192,keyasint,omitzero"`  // the test teams
@@ -148,10 +151,14 @@ type ScanProgress struct {
 	After  fsm.TeamID     `cbor:"2,keyasint,omitempty"`
 	Teams  int            `cbor:"3,keyasint,omitempty"` // to evaluate; fewer if the hunt has many clues
 	Limit  int            `cbor:"4,keyasint,omitempty"` // of the keys
+	// Rows is the most keys whose rows are returned too, and HomeRows replaces it in the hunt's home partition. There are
+	// no rows if the scan takes further steps.
+	Rows     int `cbor:"5,keyasint,omitempty"`
+	HomeRows int `cbor:"6,keyasint,omitempty"`
 }
 
 func (ScanProgress) Number() Number[ProgressScan] { return 19 }
-func (q ScanProgress) InRange() bool              { return validLimit(q.Limit) }
+func (q ScanProgress) InRange() bool              { return validLimit(q.Limit) && min(q.Rows, q.HomeRows) >= 0 }
 
 // ListProgress returns a row for each of Teams that the partition has. Unlike GetTeam it evaluates unlocks at
 // Scope.Now, because nothing is played from a report.

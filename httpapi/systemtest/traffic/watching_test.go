@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -76,6 +77,35 @@ func TestGridCostsOneBarrier(t *testing.T) {
 		_, err := client.Call(t.Context(), h.admin, rest.GetProgress, rest.ProgressParams{Hunt: "town", Limit: 50}, nil)
 		if got := h.barriers() - before; err != nil || got != nodes {
 			t.Errorf("%d barriers on %d partitions: %v", got, nodes, err)
+		}
+	})
+}
+
+// TestGridReadsManyPartitionsOnce also requires the rows that a report with all teams has.
+func TestGridReadsManyPartitionsOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const nodes, limit = 17, 20
+		s := newSim(t, nodes)
+		h := s.newSpreadHunt("town", s.tokens.AdminToken, 450)
+		h.guesses = fsm.HomeTeams // the first teams do not play, so the report has more of them
+		h.play(300, time.Second)
+		read := func(limit int) (rows []string) {
+			report, err := client.Call(t.Context(), h.admin, rest.GetProgress, rest.ProgressParams{Hunt: "town", Limit: limit}, nil)
+			s.check(err)
+			for _, row := range report.Progress {
+				rows = append(rows, fmt.Sprint(row.Team, row.Name, len(row.Clues)))
+			}
+			return rows
+		}
+
+		all := read(450)
+		before := s.work[0].calls.Load()
+		first := read(limit)
+		if calls := s.work[0].calls.Load() - before; calls != nodes {
+			t.Errorf("%d calls on %d partitions", calls, nodes)
+		}
+		if !slices.Equal(first, all[:limit]) {
+			t.Errorf("got %q, want %q", first, all[:limit])
 		}
 	})
 }
@@ -180,9 +210,10 @@ type watchedHunt struct {
 	boardsAt            []atomic.Pointer[time.Time] // the console's as_of, and then that of each screen
 }
 
-func (s *sim) newWatchedHunt(id string, teams int) *watchedHunt {
-	h := &watchedHunt{sim: s, path: rest.HuntPath{Hunt: fsm.HuntID(id)}, teams: teams, streams: s.newStreams()}
-	h.admin = s.client(0, s.tokens.AdminToken)
+// newSpreadHunt creates a hunt with a token, and opens no stream.
+func (s *sim) newSpreadHunt(id, token string, teams int) *watchedHunt {
+	h := &watchedHunt{sim: s, path: rest.HuntPath{Hunt: fsm.HuntID(id)}, teams: teams}
+	h.admin = s.client(0, token)
 	h.admin.Attempts = 0 // the hunt may spread under a request
 
 	var doc strings.Builder
@@ -190,14 +221,21 @@ func (s *sim) newWatchedHunt(id string, teams int) *watchedHunt {
 	for n := range 20 {
 		fmt.Fprintf(&doc, "- {id: %s, answers: [right]}\n", clue("c", n))
 	}
-	_, err := client.Call(s.t.Context(), h.admin, rest.CreateHunt, nil, rest.Document(doc.String()))
+	created, err := client.Call(s.t.Context(), h.admin, rest.CreateHunt, nil, rest.Document(doc.String()))
 	s.check(err)
+	h.path.Hunt = created.ID // an owner's hunt gets a suffix
 	list := make([]rest.NewTeam, teams)
 	for i := range list {
 		list[i] = rest.NewTeam{ID: fsm.TeamID(fmt.Sprint("t", i)), Name: fmt.Sprint("Team ", i)}
 	}
 	s.check(h.admin.CreateTeams(s.t.Context(), h.path.Hunt, list, func(int, rest.TeamLine) error { return nil }))
 	time.Sleep(3 * time.Second) // every node learns that it has spread
+	return h
+}
+
+func (s *sim) newWatchedHunt(id string, teams int) *watchedHunt {
+	h := s.newSpreadHunt(id, s.tokens.AdminToken, teams)
+	h.streams = s.newStreams()
 
 	// The limits are for each role, so the console is not on the aggregator. sim.place has given partition i to node i.
 	st := cluster.InternalsOf(s.nodes[0]).Meta.State()

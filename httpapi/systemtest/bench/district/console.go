@@ -186,10 +186,14 @@ func (c *console) watch(ctx context.Context, q *query) {
 		began := time.Now()
 		err := c.client.Do(ctx, q.operation, q.params, nil, &ignored)
 		c.day.count(ctx, "read of a console", err)
-		if err == nil && q.operation == rest.GetProgress.Operation {
-			c.gridAt.Store(&began)
+		pause := q.spacing
+		if q.operation == rest.GetProgress.Operation {
+			pause -= time.Since(began)
+			if err == nil {
+				c.gridAt.Store(&began)
+			}
 		}
-		delay.Sleep(ctx, q.spacing)
+		delay.Sleep(ctx, pause)
 		q.awaitChange(ctx)
 	}
 }

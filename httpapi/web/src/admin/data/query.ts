@@ -52,7 +52,7 @@ interface Options<T> {
 
 /** Watches a value while the component is mounted and the tab is visible. A new key starts a new query. */
 export function useQuery<T>(key: string, read: () => Promise<T>, options: Options<T> = {}): Live<T> {
-  const { spacing = 500, keep } = options;
+  const { keep } = options;
   const [state, setState] = useState<{ key: string; result: Live<T> }>();
   const latest = useRef({ read, options });
   latest.current = { read, options };
@@ -69,7 +69,9 @@ export function useQuery<T>(key: string, read: () => Promise<T>, options: Option
       quiet: () => updates.connected,
       changesAt: (value, readAt) => current().changesAt?.(value, readAt) ?? Infinity,
       lag: options.lag,
-      spacing,
+      get spacing() {
+        return current().spacing ?? 500;
+      },
       get interval() {
         return current().interval;
       },

@@ -2,7 +2,20 @@ import { useEffect, useRef, useState } from 'preact/compat';
 import { divisionTitle } from '../../data/divisions';
 import type { Update } from '../../data/stream';
 import { live as t } from '../../i18n/console';
-import { aged, api, body, NEVER, updates, useHunt, useNow, useQuery, type Live, type Schemas } from '../data';
+import {
+  aged,
+  api,
+  body,
+  LONG_TIMEOUT,
+  NEVER,
+  updates,
+  useHunt,
+  useNow,
+  useQuery,
+  withTimeout,
+  type Live,
+  type Schemas,
+} from '../data';
 import { Select } from '../ui';
 import { advanced, withAttempt } from './cells';
 
@@ -11,6 +24,9 @@ export type Progress = Schemas['Progress'];
 /** A report scans all teams, so a hunt with more teams than this is read at most once in LARGE_INTERVAL. */
 const LARGE_HUNT = 2000;
 const LARGE_INTERVAL = 10_000;
+
+/** The least time between the starts of two reads. A pause after a slow read would make the report older still. */
+const SPACING = 1500;
 
 /** How often the durations of a report advance, in milliseconds. The pages show them in minutes. */
 const TICK = 10_000;
@@ -27,6 +43,7 @@ export function useProgress(
 ): Live<Progress> {
   const { id: hunt } = useHunt();
   const last = useRef<Progress | undefined>(undefined);
+  const began = useRef(0); // the last read
   const isLarge = () => (last.current?.totals.teams ?? 0) > LARGE_HUNT;
 
   // The wrong guesses that the report may lack. A read that begins after an event includes its guess.
@@ -45,10 +62,11 @@ export function useProgress(
 
   function readReport(consistency?: 'stale') {
     const params = { path: { hunt }, query: { ...query, division: query.division || undefined, consistency } };
-    return aged(api.GET('/v1/hunts/{hunt}/progress', { params }));
+    return aged(api.GET('/v1/hunts/{hunt}/progress', { params, ...withTimeout(LONG_TIMEOUT) }));
   }
   async function read() {
     const included = new Set(received.current);
+    began.current = performance.now();
     last.current = (await readReport()).data;
     received.current = received.current.filter((attempt) => !included.has(attempt));
     setAttempts(received.current);
@@ -66,7 +84,9 @@ export function useProgress(
   const live = useQuery(JSON.stringify([hunt, query, positions]), read, {
     readStale: () => readReport('stale'),
     on: needsRead,
-    spacing: 1500,
+    get spacing() {
+      return isLarge() ? SPACING : Math.max(0, began.current + SPACING - performance.now());
+    },
     get interval() {
       return isLarge() ? LARGE_INTERVAL : NEVER;
     },

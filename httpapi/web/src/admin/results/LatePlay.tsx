@@ -7,7 +7,18 @@ import { results } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Link } from '../../ui/router';
-import { api, body, changeHunt, NEVER, useHunt, useQuery, type Live, type Schemas } from '../data';
+import {
+  api,
+  body,
+  changeHunt,
+  LONG_TIMEOUT,
+  NEVER,
+  useHunt,
+  useQuery,
+  withTimeout,
+  type Live,
+  type Schemas,
+} from '../data';
 import { GuessText } from '../live/GuessText';
 import { clueTitle } from '../teams/shared';
 import { Checkbox, FormDialog, toast } from '../ui';
@@ -33,7 +44,8 @@ interface Options {
 /** Events announce late play, but not the report that each phone sends every minute in a hunt with offline play. */
 export function useLatePlay({ interval = 5000, phones }: Options): Live<Report> {
   const { id: hunt, offline } = useHunt();
-  const read = () => body(api.GET('/v1/hunts/{hunt}/late_play', { params: { path: { hunt } } }));
+  const read = () =>
+    body(api.GET('/v1/hunts/{hunt}/late_play', { params: { path: { hunt } }, ...withTimeout(LONG_TIMEOUT) }));
   const awaitsPhones = ({ silent }: Report) => phones === 'beforeEnd' || (phones === 'afterEnd' && silent > 0);
   return useQuery(`${hunt} ${phones}`, read, {
     on: ['hunt'],
