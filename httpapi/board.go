@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"crypto/rand"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -27,6 +28,8 @@ func encodedBoardOf(b *standings.Leaderboard) *encodedBoard {
 // encodedBoard holds the JSON of those rows of a leaderboard that were read, so that a further page costs little more
 // than copying bytes.
 type encodedBoard struct {
+	id string // random; it stands for the content in the tag of a streamed response
+
 	eventOnce sync.Once
 	event     []byte // the server-sent event
 
@@ -50,7 +53,7 @@ type pageKey struct {
 const rowPrefix = `{"rank":`
 
 func newEncodedBoard() *encodedBoard {
-	return &encodedBoard{rows: map[*view.Row][]byte{}, pages: map[pageKey]*boardPage{}}
+	return &encodedBoard{id: rand.Text(), rows: map[*view.Row][]byte{}, pages: map[pageKey]*boardPage{}}
 }
 
 // addRows encodes those rows of a page that are new. It requires b.mu.
@@ -120,18 +123,7 @@ func (b *encodedBoard) encode(page *standings.LeaderboardPage, list listing) []b
 		size += len(rowPrefix) + 8 + len(b.rows[row.Row])
 	}
 
-	out := append(make([]byte, 0, size), '{')
-	if page.Board.AsOf != 0 {
-		out = fmt.Appendf(out, `"as_of":%q,`, page.Board.AsOf)
-	}
-	out = fmt.Appendf(out, `"frozen":%t,`, page.Board.Frozen)
-	if len(page.Board.Divisions) > 0 {
-		out = append(out, `"divisions":`...)
-		out = appendJSON(out, page.Board.Divisions)
-		out = append(out, ',')
-	}
-
-	out = append(out, `"leaderboard":[`...)
+	out := appendBoardHead(make([]byte, 0, size), page.Board)
 	for i, row := range page.Rows {
 		if i > 0 {
 			out = append(out, ',')
@@ -153,6 +145,21 @@ func (b *encodedBoard) encode(page *standings.LeaderboardPage, list listing) []b
 	return append(out, "}\n"...)
 }
 
+// appendBoardHead appends the JSON of a rest.Leaderboard up to its first row.
+func appendBoardHead(out []byte, board *standings.Leaderboard) []byte {
+	out = append(out, '{')
+	if board.AsOf != 0 {
+		out = fmt.Appendf(out, `"as_of":%q,`, board.AsOf)
+	}
+	out = fmt.Appendf(out, `"frozen":%t,`, board.Frozen)
+	if len(board.Divisions) > 0 {
+		out = append(out, `"divisions":`...)
+		out = appendJSON(out, board.Divisions)
+		out = append(out, ',')
+	}
+	return append(out, `"leaderboard":[`...)
+}
+
 // boardPage is a response body.
 type boardPage struct {
 	plain   []byte
@@ -162,24 +169,32 @@ type boardPage struct {
 	mediaType string // empty for JSON
 }
 
-func newBoardPage(body []byte) *boardPage {
-	return &boardPage{plain: body, tag: fmt.Sprintf(`"%016x"`, xxhash.Sum64(body))}
+func newBoardPage(body []byte) *boardPage { return &boardPage{plain: body, tag: tagOf(body)} }
+
+func tagOf(content []byte) string { return fmt.Sprintf(`"%016x"`, xxhash.Sum64(content)) }
+
+// revalidate sets the headers for caches. If the client has the response with that tag, it responds with 304 and returns
+// true.
+func (c *call) revalidate(tag string) (responded bool) {
+	h := c.W.Header()
+	h.Set("ETag", "W/"+tag) // weak: one tag for both encodings
+	h.Set("Cache-Control", "no-cache")
+	h.Add("Vary", "Accept-Encoding, Authorization, Cookie")
+	if responded = notModified(c.R.Header.Get("If-None-Match"), tag); responded {
+		c.W.WriteHeader(http.StatusNotModified)
+	}
+	return responded
 }
 
 // writePage responds with a page, or with 304 if the client has it.
 func (c *call) writePage(p *boardPage) error {
-	h := c.W.Header()
-	h.Set("ETag", "W/"+p.tag) // weak: one tag for both encodings
-	h.Set("Cache-Control", "no-cache")
-	h.Add("Vary", "Accept-Encoding, Authorization, Cookie")
-	if notModified(c.R.Header.Get("If-None-Match"), p.tag) {
-		c.W.WriteHeader(http.StatusNotModified)
+	if c.revalidate(p.tag) {
 		return nil
 	}
 
 	body := p.plain
 	if p.gzipped != nil && acceptsGzip(c.R.Header.Get("Accept-Encoding")) {
-		h.Set("Content-Encoding", "gzip")
+		c.W.Header().Set("Content-Encoding", "gzip")
 		body = p.gzipped()
 	}
 

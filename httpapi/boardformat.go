@@ -2,27 +2,36 @@ package httpapi
 
 import (
 	"bytes"
-	"slices"
+	"io"
+	"iter"
+	"net/http"
 
 	"cairn/cluster/hunt/document"
-	"cairn/cluster/hunt/show"
 	"cairn/cluster/hunt/standings"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/internal/results"
 	"cairn/httpapi/rest"
 )
 
-// boardFormat is an encoding of a whole leaderboard for other programs.
+// maxBuiltRows is the most rows of a whole leaderboard that is encoded once for all readers, and kept. A longer one is
+// streamed.
+const maxBuiltRows = 50_000
+
+// boardFormat is an encoding of a whole leaderboard.
 type boardFormat struct {
 	mediaType string
 	unlisted  bool // it always has the teams without a solve or a score
-	encode    func(*document.Document, []standings.Result) []byte
+	write     func(io.Writer, *document.Document, *standings.Leaderboard, standings.Selection) error
 }
 
 var boardFormats = map[string]*boardFormat{
-	"csv":     {csvMedia, true, encodeCSV},
-	"ctftime": {"application/json", false, encodeCTFtime},
+	"csv":     {csvMedia, true, writeCSV},
+	"ctftime": {"application/json", false, writeCTFtime},
 }
+
+// wholeJSON is the format of paginate=false. It is only streamed, because a shorter list is one page.
+var wholeJSON = &boardFormat{"application/json", false, writeWholeJSON}
 
 // boardFormatOf returns the format that a request asks for, or nil for pages of JSON.
 func boardFormatOf(name string, paged bool) (*boardFormat, error) {
@@ -50,25 +59,78 @@ func (b *encodedBoard) formatted(
 		return p
 	}
 
-	rows := board.Results(of)
-	p := newBoardPage(f.encode(doc, rows))
+	var body bytes.Buffer
+	_ = f.write(&body, doc, board, of) // writing to a Buffer cannot fail
+	p := newBoardPage(body.Bytes())
 	p.mediaType = f.mediaType
-	if len(rows) > 0 {
+	if board.Len(of) > 0 {
 		b.keep(board, key, p, true)
 	}
 	return p
 }
 
-func encodeCTFtime(_ *document.Document, rows []standings.Result) []byte {
-	rows = slices.DeleteFunc(rows, func(r standings.Result) bool { return r.Rank == 0 })
-	feed := rest.CTFtimeFeed{Standings: show.List(rows, func(r *standings.Result) rest.CTFtimeStanding {
-		return rest.CTFtimeStanding{Pos: r.Rank, Team: r.Name, Score: r.Score}
-	})}
-	return append(appendJSON(nil, feed), '\n')
+// stream responds with a whole selection of this board, which it encodes while the client reads it.
+func (b *encodedBoard) stream(c *call, board *standings.Leaderboard, of standings.Selection, f *boardFormat) error {
+	doc := c.session.Hunt().Document
+	if c.revalidate(tagOf([]byte(b.id + doc.TimeZone))) {
+		return nil
+	}
+	if err := c.BeginTransfer(); err != nil {
+		return err
+	}
+
+	compress := acceptsGzip(c.R.Header.Get("Accept-Encoding"))
+	return c.Stream(f.mediaType, http.StatusOK, streamBuffer, compress, func(w io.Writer) error {
+		return writeBuffered(patientWriter{c, w}, func(w io.Writer) error { return f.write(w, doc, board, of) })
+	})
 }
 
-func encodeCSV(doc *document.Document, rows []standings.Result) []byte {
-	var out bytes.Buffer
-	_ = results.WriteBoard(&out, doc, rows) // writing to a Buffer cannot fail
-	return out.Bytes()
+// patientWriter gives the client of a call time for each write.
+type patientWriter struct {
+	call *call
+	to   io.Writer
+}
+
+func (w patientWriter) Write(p []byte) (int, error) {
+	w.call.Extend(pipeline.TransferIdle)
+	return w.to.Write(p)
+}
+
+func writeCSV(w io.Writer, doc *document.Document, board *standings.Leaderboard, of standings.Selection) error {
+	return results.WriteBoard(w, doc, board.Results(of))
+}
+
+// writeCTFtime writes a rest.CTFtimeFeed.
+func writeCTFtime(w io.Writer, _ *document.Document, board *standings.Leaderboard, of standings.Selection) error {
+	return writeRows(w, []byte(`{"standings":[`), board.Results(of), func(r standings.Result) (any, bool) {
+		return rest.CTFtimeStanding{Pos: r.Rank, Team: r.Name, Score: r.Score}, r.Rank != 0
+	})
+}
+
+// writeWholeJSON writes a rest.Leaderboard.
+func writeWholeJSON(w io.Writer, _ *document.Document, board *standings.Leaderboard, of standings.Selection) error {
+	return writeRows(w, appendBoardHead(nil, board), board.Results(of), func(r standings.Result) (any, bool) {
+		return restRow(r.Row, r.Rank), true
+	})
+}
+
+// writeRows writes a JSON object that ends with an array. head is the text up to the array's first element, and show
+// returns the element for a row, or false to leave the row out.
+func writeRows(
+	w io.Writer, head []byte, rows iter.Seq[standings.Result], show func(standings.Result) (any, bool),
+) error {
+	out, separator := head, ""
+	for r := range rows {
+		element, shown := show(r)
+		if !shown {
+			continue
+		}
+		out = appendJSON(append(out, separator...), element)
+		if _, err := w.Write(out); err != nil {
+			return err
+		}
+		out, separator = out[:0], ","
+	}
+	_, err := w.Write(append(out, "]}\n"...))
+	return err
 }

@@ -67,7 +67,7 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 
 	name := notInFileName.ReplaceAllString(string(h.ID)+" "+p.Division+" "+p.Category+" "+resultNames[format], "-")
 	if format == "iof" {
-		return serveFile(&attachment{call: c, media: "application/xml", name: name + ".xml"}, func(w io.Writer) error {
+		return writeBuffered(&attachment{call: c, media: "application/xml", name: name + ".xml"}, func(w io.Writer) error {
 			return results.WriteIOF(w, h.Document, h.Document.Category(p.Category), h.Pauses, teams, plays)
 		})
 	}
@@ -121,16 +121,18 @@ func spreadsheetLanguage(lang string) (language.Tag, error) {
 // serveSheet responds with the table that write generates. name lacks the file's extension.
 func (c *call) serveSheet(sheet results.Sheet, name string, write func(io.Writer) error) error {
 	if sheet.Workbook {
-		return serveFile(&attachment{call: c, media: rest.WorkbookMedia, name: name + ".xlsx"}, write)
+		return writeBuffered(&attachment{call: c, media: rest.WorkbookMedia, name: name + ".xlsx"}, write)
 	}
-	return serveFile(&attachment{call: c, media: csvMedia, name: name + ".csv"}, write)
+	return writeBuffered(&attachment{call: c, media: csvMedia, name: name + ".csv"}, write)
 }
 
-// serveFile responds with the file that write generates.
-func serveFile(file *attachment, write func(io.Writer) error) error {
-	// The buffer delays the headers, so that an early failure still gets an error response.
+const streamBuffer = 64 << 10
+
+// writeBuffered writes what write generates to w.
+func writeBuffered(w io.Writer, write func(io.Writer) error) error {
+	// The buffer delays the headers of an attachment, so that an early failure still gets an error response.
 	// The encoders would flush a bufio.Writer that they are given, so they get only its Write.
-	buffer := bufio.NewWriterSize(file, 64<<10)
+	buffer := bufio.NewWriterSize(w, streamBuffer)
 	if err := write(struct{ io.Writer }{buffer}); err != nil {
 		return err
 	}

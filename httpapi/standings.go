@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"sync"
 
 	"cairn/cluster/hunt/input"
@@ -149,19 +150,23 @@ func getLeaderboard(c *call, p rest.LeaderboardParams, _ rest.None) error {
 	}
 
 	c.setStaleness()
-	if format != nil {
-		// The public's view is open to scripts that poll it, and a stale read must work without a quorum.
-		if c.session.SeesLive() && c.consistency != Stale {
-			if err := c.game.Archives.AuditExport(c.Ctx, c.session, "leaderboard as "+p.Format); err != nil {
-				return err
-			}
-		}
 
-		doc := c.session.Hunt().Document
-		of := standings.Selection{Division: query.Division, Category: query.Category}
-		return c.writePage(encodedBoardOf(page.Board).formatted(doc, page.Board, of, format))
+	// The public's view is open to scripts that poll it, and a stale read must work without a quorum.
+	if format != nil && c.session.SeesLive() && c.consistency != Stale {
+		if err := c.game.Archives.AuditExport(c.Ctx, c.session, "leaderboard as "+p.Format); err != nil {
+			return err
+		}
 	}
-	return c.writePage(encodedBoardOf(page.Board).page(page, list))
+
+	encoded := encodedBoardOf(page.Board)
+	of := standings.Selection{Division: query.Division, Category: query.Category}
+	switch {
+	case len(page.Rows) > maxBuiltRows:
+		return encoded.stream(c, page.Board, of, cmp.Or(format, wholeJSON))
+	case format != nil:
+		return c.writePage(encoded.formatted(c.session.Hunt().Document, page.Board, of, format))
+	}
+	return c.writePage(encoded.page(page, list))
 }
 
 // getCTFtimeFeed is getLeaderboard with format=ctftime. It has a route of its own because OpenAPI cannot say that a

@@ -70,7 +70,7 @@ func TestOrderEqualsScan(t *testing.T) {
 				t.Fatalf("snapshot %d, %+v:\n got %v\nwant %v", i, q, got, want)
 			}
 
-			for _, r := range b.Results(q.selection()) {
+			for r := range b.Results(q.selection()) {
 				division := scanList(rows[i], list{Selection{Division: r.Division}, q.Unlisted})
 				want := division[slices.IndexFunc(division, func(o RankedRow) bool { return o.Row == r.Row })].Rank
 				if r.Division != "" && r.DivisionRank != want {

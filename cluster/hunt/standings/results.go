@@ -3,6 +3,7 @@ package standings
 import (
 	"cmp"
 	"context"
+	"iter"
 	"slices"
 	"time"
 
@@ -78,7 +79,7 @@ func (s *Service) Results(
 		otherDivision := of.Division != "" && r.Division != of.Division
 		return listed || otherCategory || otherDivision
 	})
-	results := append(board.Results(of), others...)
+	results := append(slices.Collect(board.Results(of)), others...)
 	if len(results) == 0 {
 		err = s.checkDivision(ctx, session, of.Division, engine.Default)
 	}
@@ -106,22 +107,31 @@ func (s *Service) checkResultTeams(ctx context.Context, session *access.Session,
 	return admission.Reserve(ctx, session.Hunt().Memory()+teams*teamBytes+cells*cellBytes+fileMemory(teams))
 }
 
-// Results returns the rows of a selection with their ranks in it. DivisionRank is among all teams of the division.
-func (b *Leaderboard) Results(of Selection) []Result {
-	rows := b.selected(of).all()
-	results := make([]Result, len(rows))
-	divisions := divisionRanks{}
-	for i, row := range rows {
-		results[i] = Result{Row: row.Row, Rank: row.Rank, Status: row.Key.Placing().String()}
-		switch {
-		case row.Division == "":
-		case of.Category == "": // rows has the whole division
-			results[i].DivisionRank = divisions.next(row.Row)
-		default:
-			results[i].DivisionRank = row.Key.Rank(b.selected(Selection{Division: row.Division}).better(row.Key))
+// Len returns the number of rows of a selection.
+func (b *Leaderboard) Len(of Selection) int { return b.selected(of).length }
+
+// Results yields the rows of a selection with their ranks in it. DivisionRank is among all teams of the division.
+func (b *Leaderboard) Results(of Selection) iter.Seq[Result] {
+	const step = 1024
+	return func(yield func(Result) bool) {
+		selected := b.selected(of)
+		divisions := divisionRanks{}
+		for start := 0; start < selected.length; start += step {
+			for _, row := range selected.rows(start, min(start+step, selected.length)) {
+				r := Result{Row: row.Row, Rank: row.Rank, Status: row.Key.Placing().String()}
+				switch {
+				case row.Division == "":
+				case of.Category == "": // the selection has the whole division
+					r.DivisionRank = divisions.next(row.Row)
+				default:
+					r.DivisionRank = row.Key.Rank(b.selected(Selection{Division: row.Division}).better(row.Key))
+				}
+				if !yield(r) {
+					return
+				}
+			}
 		}
 	}
-	return results
 }
 
 // divisionRanks ranks rows within their divisions, in one pass.
@@ -260,7 +270,7 @@ func (s *Service) readPlays(
 	for i := range teams {
 		keys[i].Team = teams[i].Team
 	}
-	rows, _, err := progressRows(ctx, s.engine, session.Ref(), keys, s.meta.Now(), engine.Default)
+	rows, _, err := progressRows(ctx, s.engine, session.Ref(), keys, nil, s.meta.Now(), engine.Default)
 	if err != nil {
 		return nil, err
 	}

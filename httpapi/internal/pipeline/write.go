@@ -36,7 +36,13 @@ func (c *Call) WriteCompressed(status int, v any) error { return c.write(status,
 
 func (c *Call) write(status int, v any, compress bool) error {
 	if f := measure(v); f.bytes > maxWhole {
-		return c.stream(status, v, f, compress)
+		return c.Stream(jsonType, status, f.whileStreamed(), compress, func(out io.Writer) error {
+			if err := streamJSON(out, v); err != nil {
+				return err
+			}
+			_, err := io.WriteString(out, "\n")
+			return err
+		})
 	}
 
 	body, err := json.Marshal(v)
@@ -52,9 +58,8 @@ func (c *Call) write(status int, v any, compress bool) error {
 	return c.WriteBody(status, body)
 }
 
-// stream is write for a large value. The response has no Content-Length.
-func (c *Call) stream(status int, v any, f footprint, compress bool) error {
-	size := f.whileStreamed()
+// Stream responds with what write generates, which holds size bytes meanwhile. The response has no Content-Length.
+func (c *Call) Stream(contentType string, status, size int, compress bool, write func(io.Writer) error) error {
 	if compress {
 		size += gzipWriterSize
 	}
@@ -62,7 +67,7 @@ func (c *Call) stream(status int, v any, f footprint, compress bool) error {
 		return err
 	}
 
-	c.W.Header().Set("Content-Type", jsonType)
+	c.W.Header().Set("Content-Type", contentType)
 	var out io.Writer = c.W
 	finish := func() error { return nil }
 	if compress {
@@ -75,10 +80,7 @@ func (c *Call) stream(status int, v any, f footprint, compress bool) error {
 	}
 
 	c.W.WriteHeader(status)
-	if err := streamJSON(out, v); err != nil {
-		return err
-	}
-	if _, err := io.WriteString(out, "\n"); err != nil {
+	if err := write(out); err != nil {
 		return err
 	}
 	return finish()

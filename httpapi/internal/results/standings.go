@@ -3,6 +3,7 @@ package results
 import (
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"strings"
 
@@ -14,7 +15,7 @@ import (
 type Plays func(teams []standings.Result, each func(*standings.Play) error) error
 
 // WriteBoard writes a line for each team. The columns have the names of the fields of a leaderboard's JSON.
-func WriteBoard(w io.Writer, doc *document.Document, teams []standings.Result) error {
+func WriteBoard(w io.Writer, doc *document.Document, teams iter.Seq[standings.Result]) error {
 	return Sheet{}.writeTeams(w, doc, teams, false)
 }
 
@@ -23,10 +24,10 @@ func (s Sheet) WriteTeams(w io.Writer, doc *document.Document, teams []standings
 	claims := doc.Clock.ClaimedTimes || slices.ContainsFunc(teams, func(r standings.Result) bool {
 		return r.ClaimedSolves > 0
 	})
-	return s.writeTeams(w, doc, teams, claims)
+	return s.writeTeams(w, doc, slices.Values(teams), claims)
 }
 
-func (s Sheet) writeTeams(w io.Writer, doc *document.Document, teams []standings.Result, claims bool) error {
+func (s Sheet) writeTeams(w io.Writer, doc *document.Document, teams iter.Seq[standings.Result], claims bool) error {
 	header := []string{
 		"rank", "team", "name", "division", "score", "solves", "elapsed", "finished_at", "last_solve_at",
 		"status", "division_rank", "time_to_last_score", "time_to_last_solve", "solve_time",
@@ -43,14 +44,18 @@ func (s Sheet) writeTeams(w io.Writer, doc *document.Document, teams []standings
 	if len(doc.Categories) > 0 {
 		header = append(header, "categories")
 	}
-	penalties := slices.ContainsFunc(teams, func(r standings.Result) bool { return r.Penalty != 0 })
+	length, penalties := 0, false
+	for r := range teams {
+		length++
+		penalties = penalties || r.Penalty != 0
+	}
 	if penalties {
 		header = append(header, "penalty")
 	}
 
 	zone := doc.Zone()
 	rows := func(add func(row) error) error {
-		for _, r := range s.rankedRows(teams) {
+		for r := range s.rankedRows(teams) {
 			cells := append(teamCells(&r),
 				durationCell(r.Elapsed, r.FinishedAt != 0),
 				timeCell(r.FinishedAt, zone),
@@ -79,14 +84,14 @@ func (s Sheet) writeTeams(w io.Writer, doc *document.Document, teams []standings
 		}
 		return nil
 	}
-	return s.write(w, table{header: header, length: len(teams), rows: rows})
+	return s.write(w, table{header: header, length: length, rows: rows})
 }
 
 // WriteClues writes a line for each team, with a column for each clue: the time of its solve, or "skipped".
 func (s Sheet) WriteClues(w io.Writer, doc *document.Document, teams []standings.Result, plays Plays) error {
 	zone := doc.Zone()
 	rows := func(add func(row) error) error {
-		return plays(s.rankedRows(teams), func(p *standings.Play) error {
+		return plays(slices.Collect(s.rankedRows(slices.Values(teams))), func(p *standings.Play) error {
 			line := append(teamCells(p.Result), p.Status, timeCell(p.Clock.Start, zone))
 			for i := range doc.Clues {
 				if id := doc.Clues[i].ID; p.Skipped[id] {
