@@ -45,20 +45,22 @@ type storageSample struct {
 func (s *storageRound) measureSpread(
 	ctx context.Context, key storageKey, entry *catalog.Hunt, local catalog.Storage, home bool,
 ) catalog.Storage {
-	stored, _ := s.meter.samples.Load(key)
+	stored, known := s.meter.samples.Load(key)
 	last, _ := stored.(storageSample)
 	sample := storageSample{at: last.at, local: local}
 	if home {
 		sample.recorded = entry.Storage
 		sample.announced = s.meter.announcedTo(key).Load()
 	}
-	if sample == last || s.readsLeft == 0 {
+	mayHaveMissed := home && !known // an announcement to the previous leader
+	if (sample == last && !mayHaveMissed) || s.readsLeft == 0 {
 		return entry.Storage
 	}
 
 	sample.at = time.Now()
 	changed := distance(sample.local, last.local)/s.precision + sample.announced - last.announced
-	slow := changed < maxUnrecorded(s.state.Quota(entry.Owner).StateBytes)
+	hunts := int64(max(s.state.OwnerUse(entry.Owner).Hunts, 1)) // which share the owner's allowance
+	slow := changed < maxUnrecorded(s.state.Quota(entry.Owner).StateBytes)/hunts
 	switch {
 	case s.urgent:
 	case home && slow && sample.at.Sub(last.at) < time.Duration(s.state.PartitionCount())*readSpacing:
@@ -73,6 +75,7 @@ func (s *storageRound) measureSpread(
 	parts, _, err := call.ReadAll(ctx, s.meter.engine, scope, engine.Default, view.GetStorage{})
 	if err != nil {
 		last.at = sample.at // a failed attempt takes as many calls
+		last.announced--    // so that the next sample differs
 		s.samples[key] = last
 		return entry.Storage
 	}
