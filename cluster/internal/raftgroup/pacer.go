@@ -15,7 +15,8 @@ import (
 // the CPU, and the limit falls to one round.
 //
 // Under contention, rounds also start a minimum gap apart. A round that started right after a fast round would miss the
-// clients that have just received their responses, and would still cost as much as a full round.
+// clients that have just received their responses, and would still cost as much as a full round. No gap follows a round
+// that has committed nothing.
 //
 // An entry that takes several times the mean latency is detached from its round, which no longer waits for it. So a
 // group without a quorum delays the other groups only briefly.
@@ -38,8 +39,9 @@ type Pacer struct {
 
 // round is a set of entries that were proposed together.
 type round struct {
-	pending  int // entries still in flight
-	detachAt time.Time
+	pending         int // entries still in flight
+	committed       bool
+	began, detachAt time.Time
 }
 
 const (
@@ -84,6 +86,10 @@ func (p *Pacer) Acquire() (release func(done bool)) {
 			p.observe(p.now().Sub(start))
 		}
 		r.pending--
+		r.committed = r.committed || done
+		if r.pending == 0 && !r.committed && r.began.Equal(p.began) {
+			p.began = time.Time{} // reads lower no mean, so consecutive reads would wait for the gap indefinitely
+		}
 		r = nil
 		p.next()
 	}
@@ -118,7 +124,7 @@ func (p *Pacer) delay() time.Duration {
 // begin starts a round of n entries. It requires p.mu.
 func (p *Pacer) begin(n int) *round {
 	p.began = p.now()
-	r := &round{n, p.began.Add(p.hold())}
+	r := &round{pending: n, began: p.began, detachAt: p.began.Add(p.hold())}
 	p.rounds = append(p.rounds, r)
 	return r
 }

@@ -140,6 +140,10 @@ func TestPacerGap(t *testing.T) {
 		if waited := enter(time.Millisecond); waited < 6*time.Millisecond || waited > 7*time.Millisecond {
 			t.Errorf("after a fast entry the next one started %v later, want almost 7ms", waited)
 		}
+		p.Acquire()(false)
+		if waited := enter(time.Millisecond); waited > 0 {
+			t.Errorf("after a round of reads an entry waited %v", waited)
+		}
 		time.Sleep(time.Second)
 		if waited := enter(time.Millisecond); waited > 0 {
 			t.Errorf("after an idle period an entry waited %v", waited)
