@@ -114,7 +114,7 @@ type Config struct {
 type Timing struct {
 	Heartbeat time.Duration // a follower campaigns after this long without contact
 	Election  time.Duration // a candidate retries after this long without a result
-	Lease     time.Duration // a leader steps down after this long without contact with a quorum
+	Lease     time.Duration // a leader steps down after this long without a quorum's responses, plus Config.Patience
 }
 
 // DefaultTiming tolerates the stalls measured on real disks.

@@ -33,7 +33,8 @@
 //   - The leader is alive but should not lead. The node calls [Group.TransferTo] on it.
 //
 // Either way the result is an ordinary Raft election, so a wrong decision cannot lose an entry.
-// [Config.OnLeader] reports the outcome.
+// [Config.OnLeader] reports the outcome. A leader that lacks CPU time keeps its lease longer, and campaigns at once if
+// it loses the lease anyway; see heartbeat.go.
 //
 // # Workarounds for hashicorp/raft v1.8.0
 //

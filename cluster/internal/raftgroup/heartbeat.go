@@ -86,13 +86,23 @@ func (g *Group) leaseOverrun() (_ time.Duration, known bool) {
 	return max(age-g.conf.Timing.Lease, 0), known
 }
 
-// reclaim starts an election if an overloaded replica has stepped down in the term in which it led. Its lease has then
-// run out in a pause that gave vouch no chance, such as a garbage collection. Its followers would wait for their
-// timeouts, and the group would have no leader for seconds.
+// reclaim starts an election if an overloaded replica has stepped down from the term led, although it has heard of no
+// later term. Its lease has then run out in a pause that gave vouch no chance, such as a garbage collection. Its
+// followers would wait for their timeouts, and the group would have no leader for seconds.
 func (g *Group) reclaim(led uint64) {
 	conf, _ := g.Configuration() // empty on error
 	self, _ := conf.Has(g.Replica())
-	if g.trans.patience.Overloaded() && self.Voter && g.Term() == led && g.raft.State() == raft.Follower {
+	silence, _ := g.sinceQuorumContact()
+	lapsed := silence >= g.conf.Timing.Lease && max(g.Term(), g.trans.heardTerm.Load()) == led
+	if lapsed && g.trans.patience.Overloaded() && self.Voter && g.raft.State() == raft.Follower {
 		g.trans.campaign()
+	}
+}
+
+// hear records the term of a peer's message before Raft gets it. Raft steps down before it shows a later term, and after
+// a response it may not show that term at all.
+func (t *Transport) hear(term uint64) {
+	for known := t.heardTerm.Load(); term > known && !t.heardTerm.CompareAndSwap(known, term); {
+		known = t.heardTerm.Load()
 	}
 }

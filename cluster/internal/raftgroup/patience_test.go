@@ -79,3 +79,26 @@ func TestOverloadedLeaderSparesNonvoters(t *testing.T) {
 		}
 	})
 }
+
+// TestDeposedLeaderDoesNotReclaim lets an overloaded leader lose its lease after it has heard of a later term, which
+// Raft has not entered.
+func TestDeposedLeaderDoesNotReclaim(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld()
+		all := w.three(t)
+		defer closeAll(t, all)
+		old := all[0].group
+		old.trans.patience.Record(time.Second)
+		time.Sleep(time.Second)
+		term := old.Term()
+
+		w.isolate(all[0].node, true)
+		time.Sleep(DefaultTiming.Lease)
+		old.trans.hear(term + 1)
+		until(t, func() bool { return !old.Leads() })
+		time.Sleep(time.Second)
+		if old.Term() != term {
+			t.Errorf("it has campaigned in term %d", old.Term())
+		}
+	})
+}

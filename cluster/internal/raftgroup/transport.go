@@ -82,6 +82,7 @@ type Transport struct {
 	isNonvoter   func(raft.ServerID) bool
 	leaseOverrun func() (_ time.Duration, known bool)
 	vouchedIn    atomic.Uint64 // the last term in which vouch has returned true
+	heardTerm    atomic.Uint64 // see hear
 
 	checkVoter func(context.Context, fsm.NodeID) error // see Config.CheckVoter
 
@@ -255,6 +256,7 @@ func (t *Transport) sendAppend(
 	if err := r.Done(); err != nil {
 		return err
 	}
+	t.hear(p.Term)
 	if heartbeat && p.Term > q.Term {
 		return errStaleTerm
 	}
@@ -456,10 +458,15 @@ func (t *Transport) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body 
 	}
 	var resp any
 	var err error
-	if q, ok := command.(*raft.AppendEntriesRequest); ok {
+	switch q := command.(type) {
+	case *raft.AppendEntriesRequest:
+		t.hear(q.Term)
 		resp, err = t.handleAppend(ctx, q, e)
-	} else {
-		resp, err = t.consume(ctx, raft.RPC{Command: command})
+	case *raft.RequestVoteRequest:
+		t.hear(q.Term)
+		resp, err = t.consume(ctx, raft.RPC{Command: q})
+	default:
+		resp, err = t.consume(ctx, raft.RPC{Command: q})
 	}
 	if err != nil {
 		return nil, err
