@@ -18,6 +18,9 @@ import (
 // streamed.
 const maxBuiltRows = 50_000
 
+// retainedRowBytes estimates what a stream alone keeps in memory for each row. Later boards share the unchanged rows.
+const retainedRowBytes = 64
+
 // boardFormat is an encoding of a whole leaderboard.
 type boardFormat struct {
 	mediaType string
@@ -80,7 +83,8 @@ func (b *encodedBoard) stream(c *call, board *standings.Leaderboard, of standing
 	}
 
 	compress := acceptsGzip(c.R.Header.Get("Accept-Encoding"))
-	return c.Stream(f.mediaType, http.StatusOK, streamBuffer, compress, func(w io.Writer) error {
+	memory := streamBuffer + retainedRowBytes*board.Len(of)
+	return c.Stream(f.mediaType, http.StatusOK, memory, compress, func(w io.Writer) error {
 		return writeBuffered(patientWriter{c, w}, func(w io.Writer) error { return f.write(w, doc, board, of) })
 	})
 }
