@@ -37,7 +37,7 @@ var (
 		Doc: "Typed guesses are grouped as the clue's current answers normalize them. Those that the current " +
 			"version accepts or nudges are left out. Unless `consistency` is `strong`, a node reuses its counts " +
 			"for a second, or in a large hunt for twenty times as long as counting took.",
-		Fresh: true,
+		Fresh: true, Stepwise: true,
 	})
 	ListSharedAnswers = declare[WrongAnswersParams, None, SharedAnswers](Operation{
 		ID: "listSharedAnswers", Method: "GET", Path: huntPath + "/shared_answers", Access: permission.Organize,
@@ -45,7 +45,7 @@ var (
 		Doc: "Wrong guesses are compared with all teams' answers of kind `per_team`, by the clues' current secrets. " +
 			"Unless `consistency` is `strong`, a node reuses its report for a second, or in a large hunt for twenty " +
 			"times as long as it took.",
-		Fresh: true,
+		Fresh: true, Stepwise: true,
 	})
 )
 

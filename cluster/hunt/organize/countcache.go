@@ -3,6 +3,7 @@ package organize
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cairn/cluster/admission"
@@ -55,6 +56,8 @@ type count[T any] struct {
 	answers *T
 	err     error
 
+	steps atomic.Pointer[context.Context] // from engine.WithStepTimeout; nil until the scan has begun
+
 	waiting int         // requests; guarded by countCache.mu
 	abandon *time.Timer // ends the scan; it runs while no request waits
 }
@@ -90,7 +93,7 @@ func (c *countCache[T]) Get(
 	c.mu.Unlock()
 
 	defer c.leave(result)
-	if !admission.Await(ctx, result.done) {
+	if !result.await(ctx) {
 		return nil, &fsm.Error{
 			Kind:  fsm.Unavailable,
 			After: time.Second,
@@ -98,6 +101,36 @@ func (c *countCache[T]) Get(
 		}
 	}
 	return result.answers, result.err
+}
+
+// await blocks until the count has ended, and returns false if ctx ends first. The steps of the count are steps of ctx
+// too; see engine.StepDone.
+func (c *count[T]) await(ctx context.Context) bool {
+	defer admission.Pause(ctx).Resume()
+	look := time.NewTicker(time.Second)
+	defer look.Stop()
+
+	for last := c.stepEnd(); ; {
+		select {
+		case <-c.done:
+			return true
+		case <-ctx.Done():
+			return false
+		case <-look.C:
+		}
+		if end := c.stepEnd(); end.After(last) {
+			last = end
+			engine.StepDone(ctx)
+		}
+	}
+}
+
+// stepEnd returns a time that advances with each step of the count.
+func (c *count[T]) stepEnd() (end time.Time) {
+	if steps := c.steps.Load(); steps != nil {
+		end, _ = (*steps).Deadline()
+	}
+	return end
 }
 
 // leave ends a request's wait for a count.
@@ -111,8 +144,9 @@ func (c *countCache[T]) leave(result *count[T]) {
 
 // run computes result, and schedules its removal from the cache.
 func (c *countCache[T]) run(ctx context.Context, s source, key countKey, result *count[T]) {
-	ctx, cancel := engine.WithStepTimeout(ctx, countTimeout, maxCountTime)
+	ctx, cancel := engine.WithStepTimeout(engine.WithScatterBarriers(ctx), countTimeout, maxCountTime)
 	defer cancel()
+	result.steps.Store(&ctx)
 	began := time.Now()
 
 	expire := func() {

@@ -92,3 +92,24 @@ func TestCountTimesOutOnlyWhenItStops(t *testing.T) {
 		})
 	}
 }
+
+func TestCallerWaitsWhileTheCountAdvances(t *testing.T) {
+	const timeout = 10 * time.Second
+	for step, succeeds := range map[time.Duration]bool{timeout / 2: true, 2 * timeout: false} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newSlowCounts()
+			c.compute = func(_ source, ctx context.Context, _ fsm.ClueID) (*int, error) {
+				for i := 0; i < 20 && delay.Sleep(ctx, step); i++ {
+					engine.StepDone(ctx)
+				}
+				return new(7), ctx.Err()
+			}
+			ctx, cancel := engine.WithStepTimeout(t.Context(), timeout, time.Hour)
+			defer cancel()
+			if _, err := c.Get(ctx, admission.Holder{Tenant: "ada"}, source{}, "", false); (err == nil) != succeeds {
+				t.Errorf("steps of %v: %v", step, err)
+			}
+			time.Sleep(2 * retryWait)
+		})
+	}
+}

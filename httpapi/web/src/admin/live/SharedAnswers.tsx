@@ -5,7 +5,7 @@ import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
 import { Link } from '../../ui/router';
-import { api, body, useHunt, useQuery } from '../data';
+import { api, body, LONG_TIMEOUT, useHunt, useQuery, withTimeout } from '../data';
 import { Loaded, Panel, Select } from '../ui';
 import { useClues } from './clues';
 import { COUNT_TIMING } from './WrongAnswers';
@@ -25,11 +25,15 @@ function Report() {
   const [selected, select] = useState('');
   const [limit, setLimit] = useState(FIRST_ROWS);
   const params = { path: { hunt }, query: { clue: selected || undefined, page_size: limit } };
-  const report = useQuery(`${selected} ${limit}`, () => body(api.GET('/v1/hunts/{hunt}/shared_answers', { params })), {
-    on: ['hunt'],
-    ...COUNT_TIMING,
-    keep: true,
-  });
+  const report = useQuery(
+    `${selected} ${limit}`,
+    () => body(api.GET('/v1/hunts/{hunt}/shared_answers', { params, ...withTimeout(LONG_TIMEOUT) })),
+    {
+      on: ['hunt'],
+      ...COUNT_TIMING,
+      keep: true,
+    },
+  );
   const teamLink = (label: string, id: string, name: string) => (
     <div>
       <div className="muted small">{label}</div>

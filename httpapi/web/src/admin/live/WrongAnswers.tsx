@@ -3,7 +3,7 @@ import { useState } from 'preact/compat';
 import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
-import { api, body, useHunt, useQuery } from '../data';
+import { api, body, LONG_TIMEOUT, useHunt, useQuery, withTimeout } from '../data';
 import { usesMatching } from '../data/uses';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { Loaded, Panel, Select } from '../ui';
@@ -27,11 +27,15 @@ export function WrongAnswers() {
   const [rejudging, setRejudging] = useState(false);
   const { open, dialog } = useRepair();
   const params = { path: { hunt }, query: { clue: selected || undefined, page_size: ROWS } };
-  const answers = useQuery(selected, () => body(api.GET('/v1/hunts/{hunt}/wrong_answers', { params })), {
-    on: ['hunt'],
-    ...COUNT_TIMING,
-    keep: true,
-  });
+  const answers = useQuery(
+    selected,
+    () => body(api.GET('/v1/hunts/{hunt}/wrong_answers', { params, ...withTimeout(LONG_TIMEOUT) })),
+    {
+      on: ['hunt'],
+      ...COUNT_TIMING,
+      keep: true,
+    },
+  );
 
   return (
     <Panel title={t.title} flush hint={answers.data?.approximate && t.approximate}>
