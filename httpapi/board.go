@@ -173,8 +173,8 @@ func newBoardPage(body []byte) *boardPage { return &boardPage{plain: body, tag: 
 
 func tagOf(content []byte) string { return fmt.Sprintf(`"%016x"`, xxhash.Sum64(content)) }
 
-// revalidate sets the headers for caches. If the client has the response with that tag, it responds with 304 and returns
-// true.
+// revalidate sets the headers for caches. If the client has the response with that tag, it responds with 304 and
+// returns true.
 func (c *call) revalidate(tag string) (responded bool) {
 	h := c.W.Header()
 	h.Set("ETag", "W/"+tag) // weak: one tag for both encodings

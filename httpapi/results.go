@@ -67,7 +67,8 @@ func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
 
 	name := notInFileName.ReplaceAllString(string(h.ID)+" "+p.Division+" "+p.Category+" "+resultNames[format], "-")
 	if format == "iof" {
-		return writeBuffered(&attachment{call: c, media: "application/xml", name: name + ".xml"}, func(w io.Writer) error {
+		file := &attachment{call: c, media: "application/xml", name: name + ".xml"}
+		return writeBuffered(file, func(w io.Writer) error {
 			return results.WriteIOF(w, h.Document, h.Document.Category(p.Category), h.Pauses, teams, plays)
 		})
 	}

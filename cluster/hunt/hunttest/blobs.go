@@ -62,7 +62,7 @@ func (s blobs) Purge(ctx context.Context, _ fsm.HuntRef, _ []partition.Blob) err
 }
 
 func (s blobs) Holds(hunt fsm.HuntRef, b partition.Blob) (found bool) {
-	replica{s.e}.View(func(m *partition.Machine) { _, found = m.Blob(hunt, b.Team, b.Hash) })
+	replica(s).View(func(m *partition.Machine) { _, found = m.Blob(hunt, b.Team, b.Hash) })
 	return found
 }
 

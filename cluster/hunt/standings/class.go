@@ -21,7 +21,8 @@ func ReadAttendance(ctx context.Context, e engine.Engine, h *compiled.Hunt) (a A
 	clues := max(len(h.Document.Clues), 1)
 	limit := min(MaxProgressTeams, maxQueryCells/clues)
 	p := &Progress{At: e.Metadata().Now()}
-	keys, _, _, err := scanProgress(ctx, e, h.Ref(), view.ScanProgress{Teams: scanStep, Limit: limit}, engine.Default, p)
+	query := view.ScanProgress{Teams: scanStep, Limit: limit}
+	keys, _, _, err := scanProgress(ctx, e, h.Ref(), query, engine.Default, p)
 	if err != nil || len(keys) == 0 {
 		return a, err
 	}

@@ -68,8 +68,8 @@ type CheckIn struct {
 //
 // No index has that order, because unlock times are derived and not stored. So the partitions are read twice. A scan
 // finds the first teams, in bounded steps between which a partition applies entries, and only the rows of those teams
-// are then built. A team that advances in between keeps its position until the next report. On many partitions, the scan
-// usually brings those rows; see earlyRows.
+// are then built. A team that advances in between keeps its position until the next report. On many partitions, the
+// scan usually brings those rows; see earlyRows.
 func (s *Service) Progress(
 	ctx context.Context, session *access.Session, f view.ProgressFilter, limit int, c engine.Consistency,
 ) (*Progress, error) {

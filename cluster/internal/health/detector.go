@@ -180,7 +180,9 @@ func (d *Detector) Check(members []Member, now time.Time) Result {
 func (d *Detector) SetPatience(extra time.Duration) { d.patience = extra }
 
 // Excuse says that the next heartbeat of a node may be late by extra, because that node lacks CPU time.
-func (d *Detector) Excuse(id fsm.NodeID, extra time.Duration, now time.Time) { d.node(id, now).excused = extra }
+func (d *Detector) Excuse(id fsm.NodeID, extra time.Duration, now time.Time) {
+	d.node(id, now).excused = extra
+}
 
 // silence returns the part of a node's silence that counts against it.
 func (d *Detector) silence(n *node, now time.Time) time.Duration {

@@ -14,7 +14,9 @@ import (
 // spans three.
 const beatsPerTimeout = 4
 
-func isHeartbeat(q *raft.AppendEntriesRequest) bool { return q.PrevLogEntry == 0 && len(q.Entries) == 0 }
+func isHeartbeat(q *raft.AppendEntriesRequest) bool {
+	return q.PrevLogEntry == 0 && len(q.Entries) == 0
+}
 
 // awaitBeat delays a heartbeat until the node's next tick. Raft sends one per group and follower
 // at random intervals of 10 to 20% of the heartbeat timeout; aligning them lets the heartbeats,
@@ -67,8 +69,8 @@ func (t *Transport) vouch(id raft.ServerID, to raft.ServerAddress, q *raft.Appen
 }
 
 // backdate returns the timestamp of an append that is sent in term. A follower assumes that a majority followed the
-// sender at most one lease before that time; see Group.Staleness. After vouch, the time may have to be earlier for that.
-// It is 0 if no time is known.
+// sender at most one lease before that time; see Group.Staleness. After vouch, the time may have to be earlier for
+// that. It is 0 if no time is known.
 func (t *Transport) backdate(term uint64, now fsm.Time) fsm.Time {
 	if t.vouchedIn.Load() != term {
 		return now
@@ -99,8 +101,8 @@ func (g *Group) reclaim(led uint64) {
 	}
 }
 
-// hear records the term of a peer's message before Raft gets it. Raft steps down before it shows a later term, and after
-// a response it may not show that term at all.
+// hear records the term of a peer's message before Raft gets it. Raft steps down before it shows a later term, and
+// after a response it may not show that term at all.
 func (t *Transport) hear(term uint64) {
 	for known := t.heardTerm.Load(); term > known && !t.heardTerm.CompareAndSwap(known, term); {
 		known = t.heardTerm.Load()

@@ -151,8 +151,8 @@ type ScanProgress struct {
 	After  fsm.TeamID     `cbor:"2,keyasint,omitempty"`
 	Teams  int            `cbor:"3,keyasint,omitempty"` // to evaluate; fewer if the hunt has many clues
 	Limit  int            `cbor:"4,keyasint,omitempty"` // of the keys
-	// Rows is the most keys whose rows are returned too, and HomeRows replaces it in the hunt's home partition. There are
-	// no rows if the scan takes further steps.
+	// Rows is the most keys whose rows are returned too, and HomeRows replaces it in the hunt's home partition.
+	// There are no rows if the scan takes further steps.
 	Rows     int `cbor:"5,keyasint,omitempty"`
 	HomeRows int `cbor:"6,keyasint,omitempty"`
 }

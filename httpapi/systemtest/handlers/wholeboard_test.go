@@ -42,10 +42,10 @@ func TestLongLeaderboardsAreStreamed(t *testing.T) {
 	}
 
 	var rows []rest.Row
-	for page := (rest.Leaderboard{}); rows == nil || page.NextPageToken != ""; rows = append(rows, page.Leaderboard...) {
-		path := "/leaderboard?include=all&page_size=1000&page_token=" + page.NextPageToken
-		page = rest.Leaderboard{}
-		h.get(&page, path, apitest.Organizer)
+	for token := ""; rows == nil || token != ""; {
+		var page rest.Leaderboard
+		h.get(&page, "/leaderboard?include=all&page_size=1000&page_token="+token, apitest.Organizer)
+		rows, token = append(rows, page.Leaderboard...), page.NextPageToken
 	}
 	if len(rows) != teams {
 		t.Fatalf("the pages have %d rows", len(rows))
@@ -73,7 +73,8 @@ func TestLongLeaderboardsAreStreamed(t *testing.T) {
 
 	var feed rest.CTFtimeFeed
 	read("format=ctftime").decode(t, &feed)
-	if len(feed.Standings) != teams || feed.Standings[0] != (rest.CTFtimeStanding{Pos: 1, Team: "Team winner", Score: 5}) {
+	winner := rest.CTFtimeStanding{Pos: 1, Team: "Team winner", Score: 5}
+	if len(feed.Standings) != teams || feed.Standings[0] != winner {
 		t.Errorf("the feed has %d rows, beginning with %v", len(feed.Standings), feed.Standings[:1])
 	}
 

@@ -90,7 +90,8 @@ func TestGridReadsManyPartitionsOnce(t *testing.T) {
 		h.guesses = fsm.HomeTeams // the first teams do not play, so the report has more of them
 		h.play(300, time.Second)
 		read := func(limit int) (rows []string) {
-			report, err := client.Call(t.Context(), h.admin, rest.GetProgress, rest.ProgressParams{Hunt: "town", Limit: limit}, nil)
+			params := rest.ProgressParams{Hunt: "town", Limit: limit}
+			report, err := client.Call(t.Context(), h.admin, rest.GetProgress, params, nil)
 			s.check(err)
 			for _, row := range report.Progress {
 				rows = append(rows, fmt.Sprint(row.Team, row.Name, len(row.Clues)))
