@@ -32,8 +32,8 @@ func TestOneNodeMeasuresStorage(t *testing.T) {
 		before := calls()
 		h.play(1000, playFor)
 		ticks := int64(playFor/cluster.MaintainInterval) + 1
-		if got, limit := calls()-before, 2*smallCluster*ticks; got > limit {
-			t.Errorf("%d calls, where an announcement and a read for each partition and tick are %d", got, limit)
+		if got, limit := calls()-before, smallCluster*ticks; got > limit {
+			t.Errorf("%d calls, where one read of all partitions in each tick takes %d", got, limit)
 		}
 
 		time.Sleep(10 * time.Second)

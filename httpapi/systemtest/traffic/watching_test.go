@@ -84,11 +84,20 @@ func TestGridCostsOneBarrier(t *testing.T) {
 // TestGridReadsManyPartitionsOnce also requires the rows that a report with all teams has.
 func TestGridReadsManyPartitionsOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const nodes, limit = 17, 20
+		const nodes, limit = 17, fsm.HomeTeams + 8
 		s := newSim(t, nodes)
-		h := s.newSpreadHunt("town", s.tokens.AdminToken, 450)
-		h.guesses = fsm.HomeTeams // the first teams do not play, so the report has more of them
+		h := s.newSpreadHunt("town", s.tokens.AdminToken, fsm.HomeTeams)
+		later := make([]rest.NewTeam, 400)
+		for i := range later {
+			later[i] = rest.NewTeam{ID: fsm.TeamID(fmt.Sprint("u", i)), Name: fmt.Sprint("Later ", i)}
+		}
+		s.check(h.admin.CreateTeams(t.Context(), h.path.Hunt, later, func(int, rest.TeamLine) error { return nil }))
 		h.play(300, time.Second)
+
+		// No team of a closed hunt is stuck, so the report is in the order of ids, and begins with the home's teams.
+		_, err := client.Call(t.Context(), h.admin, rest.SetHuntState, h.path, rest.HuntState{State: "closed"})
+		s.check(err)
+		time.Sleep(10 * time.Second)
 		read := func(limit int) (rows []string) {
 			params := rest.ProgressParams{Hunt: "town", Limit: limit}
 			report, err := client.Call(t.Context(), h.admin, rest.GetProgress, params, nil)
@@ -99,7 +108,7 @@ func TestGridReadsManyPartitionsOnce(t *testing.T) {
 			return rows
 		}
 
-		all := read(450)
+		all := read(500)
 		before := s.work[0].calls.Load()
 		first := read(limit)
 		if calls := s.work[0].calls.Load() - before; calls != nodes {
