@@ -5,6 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"cairn/fsm"
 )
 
@@ -92,9 +94,13 @@ func TestDeposedLeaderDoesNotReclaim(t *testing.T) {
 		time.Sleep(time.Second)
 		term := old.Term()
 
+		// A leader rejects such a request, and stays in its term.
+		vote := &raft.RequestVoteRequest{Term: term + 1}
+		err := all[1].group.trans.RequestVote("", old.trans.LocalAddr(), vote, new(raft.RequestVoteResponse))
+		if err != nil {
+			t.Fatal(err)
+		}
 		w.isolate(all[0].node, true)
-		time.Sleep(DefaultTiming.Lease)
-		old.trans.hear(term + 1)
 		until(t, func() bool { return !old.Leads() })
 		time.Sleep(time.Second)
 		if old.Term() != term {
