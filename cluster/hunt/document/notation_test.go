@@ -66,6 +66,10 @@ func TestSignsThatCarryMeaning(t *testing.T) {
 		{"(5-2)/3", "(5 - 2) / 3", "5-2/3"},
 		{"a:b", "a : b", "ab"},
 		{"NO3-", "no3−|NO₃⁻", "NO3|NO3+"},
+		{"NO3", "no3|NO₃|NO 3", "NO3-|NO₃⁻|NO3+"},
+		{"NO₂", "NO2", "NO2-"},
+		{"H2PO4", "h2po4", "H2PO4-"},
+		{"Cl", "cl", "Cl-"},
 		{"n-1 times", "N - 1 times", "n1 times"},
 		{"5! ways", "5! Ways", "5 ways"},
 		{"x in [0,1)", "x in [0, 1)", "x in (0,1]"},
@@ -101,6 +105,7 @@ func TestSignsThatCarryNoMeaning(t *testing.T) {
 		"r2d2": "R2-D2", "B-52": "b52", "C-3PO": "c3po", "Bell X-1": "bell x1", "vitamin b-12": "Vitamin B12",
 		"Apollo 13!": "apollo 13", "Catch-22": "catch 22", "Paris (France)": "Paris, France", "n-e-s-w": "NESW",
 		"A-C-B": "acb", "1-c, 2-a": "1c 2a", "[3, 1, 4]": "3,1,4", "-ing": "ing", "e2-e4": "e2e4", "Sink!": "sink",
+		"CO2": "CO2!",
 		"猫！": "猫", "jack-o'-lantern": "jack o lantern", "l'eau": "l eau", "a)": "A", "10-12 m": "10-12m",
 	} {
 		for _, mode := range []string{"strict", "forgiving"} {

@@ -29,6 +29,8 @@ var (
 
 	// bareTerm has no sign, but a guess with one is another term: "2x" is not "2-x".
 	bareTerm = lazyregexp.New(`^(xy|\d{1,2}[xyz]\d{0,2}|[xyz]\d{1,2})$`)
+	// bareIon is a formula that a charge turns into another substance: "NO2" is not "NO2-".
+	bareIon = lazyregexp.New(`^(NO[23]|(Cl|Br|I|Mn)O[2-4]|H(CO3|SO[34])|H2PO4)$`)
 	// anion ends with its charge: "NO3-".
 	anion = lazyregexp.New(`^(\(?[A-Z][a-z]?[\d^ )]*)+-$`)
 	// operand is a run of letters that can be part of an expression: a variable, a product, or a function.
@@ -83,7 +85,7 @@ func (c *Guessable) isSigned(a *Answer) bool {
 func hasSigns(text string) bool {
 	mayBeSign := func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != ' ' }
 	if !strings.ContainsFunc(text, mayBeSign) {
-		return len(text) <= len("12x12") && bareTerm.MatchString(text)
+		return len(text) <= len("12x12") && (bareTerm.MatchString(text) || bareIon.MatchString(text))
 	}
 
 	if isSymbols(text) { // it has a shape in which every character counts
@@ -96,7 +98,7 @@ func hasSigns(text string) bool {
 
 	isWord := func(letters string) bool { return !operand.MatchString(letters) }
 	switch {
-	case anion.MatchString(text):
+	case anion.MatchString(text), bareIon.MatchString(text):
 		return true
 	case slices.ContainsFunc(strings.FieldsFunc(text, isNoLetter), isWord):
 		return signAmongWords.MatchString(text)
