@@ -198,6 +198,8 @@ func TestARM64Features(t *testing.T) {
 
 	c.mustSend("POST", "/v1/hunts", b.files["answers"])
 	printed := b.generatedCodes("answers")
+	// The list has a setting without an effect, which only the first defaults allow.
+	b.files["documents"] = strings.ReplaceAll(b.files["documents"], `"clock"`, `"defaults": 1, "clock"`)
 	b.compareDocuments(printed)
 	b.compareVerdicts("answers", printed)
 	c.wantAllReplicasAgree()
@@ -221,7 +223,7 @@ func TestARM64Places(t *testing.T) {
 	// Positions are stored to about 11 cm, so these fall on both sides of the edge. A miss records its distance.
 	t.Run("check-ins at the edge", func(t *testing.T) {
 		const trial = `{"clue": "a", "position": {"lat": %f, "lon": %f, "accuracy_m": 0},
-			"document": {"id": "edge", "clues": [{"id": "a", "location": {"show": "exact"},
+			"document": {"id": "edge", "misses": "charged", "clues": [{"id": "a", "location": {"show": "exact"},
 			"answers": [{"kind": "geo", "lat": %f, "lon": %f, "radius_m": 25}]}]}}`
 		verdicts := map[string]int{}
 		for range 500 {
