@@ -21,13 +21,15 @@ func (r Reader) ListEvents(q view.ListEvents) (pages []view.Events, _ error) {
 		return pages, nil
 	}
 	pages[0].Departed = h.PastVisits.Visitors
-	if h.anyTeam() == "" {
-		return pages, nil
-	}
 
 	now := r.logTime()
 	for i := range pages {
 		page := &pages[i]
+		// A split can leave a window to a partition without teams. A client reads nothing else until it has ended.
+		if h.anyTeam() == "" && page.Next.Window.Until == 0 {
+			continue
+		}
+
 		page.Version = h.Version
 		readUntil := cmp.Or(page.Next.Window.Until, page.Next.At)
 		switch rewind := h.Rules.Rewind.Number; {

@@ -156,6 +156,26 @@ func TestEventsAcrossSplit(t *testing.T) {
 	}
 }
 
+// TestWindowEndsWithoutTeams splits a partition while a client reads its only team. A client finishes its windows
+// before it reads anything else, so one that stayed open in the empty half would stop the timeline.
+func TestWindowEndsWithoutTeams(t *testing.T) {
+	m := populated(t, 1, 8)
+	f := newFollower(fsm.HuntRef{ID: "h", Incarnation: 1}, 1)
+	tick(t, m, f.ref)
+	f.read(t, 3, m)
+
+	child := m.split(t, fsm.Slots/2, true)
+	f.catchUp(t, 3, m, child)
+	for _, c := range f.cursors {
+		if c.After.Window != (view.Window{}) {
+			t.Errorf("a window is still open: %+v", c)
+		}
+	}
+	if len(f.seen) != 9 {
+		t.Errorf("got %d events, want 9", len(f.seen))
+	}
+}
+
 // TestDeletionOutlivesTombstone creates a team again before a client has read its deletion.
 func TestDeletionOutlivesTombstone(t *testing.T) {
 	m := populated(t, 1, 1)

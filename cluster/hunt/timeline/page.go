@@ -174,8 +174,13 @@ func (r *pageReader) fill(ctx context.Context) error {
 			}
 		}
 	}
-	hasWindow := func(c view.RangeCursor) bool { return c.After.Window.Until != 0 }
-	if r.more = r.room() == 0 || slices.ContainsFunc(r.After.cursors, hasWindow); r.more {
+
+	// A window stays open if the page is full, or if a stale replica is behind it. Only the former has set r.more, so
+	// that a client does not ask such a replica again at once.
+	if slices.ContainsFunc(r.After.cursors, func(c view.RangeCursor) bool { return c.After.Window.Until != 0 }) {
+		return nil
+	}
+	if r.more = r.room() == 0; r.more {
 		return nil
 	}
 	return r.poll(ctx)

@@ -28,7 +28,12 @@ type Warehouse struct {
 	token  string
 	events []rest.TimelineEvent // in the order of arrival
 	scores map[fsm.TeamID]int64
+
+	stalled bool // errStalled has occurred
 }
+
+// errStalled means that a client would repeat one request without a pause.
+var errStalled = errors.New("a page had has_more, but the token of its request")
 
 // Follow reads pages until ctx ends. It waits for pause after an error, and when it has caught up.
 func (w *Warehouse) Follow(ctx context.Context, pause time.Duration) {
@@ -50,6 +55,11 @@ func (w *Warehouse) ReadPage(ctx context.Context, node, size int) (more bool, er
 	if err != nil {
 		return false, err
 	}
+	if page.HasMore && page.NextPageToken == w.token {
+		w.stalled = true
+		return false, errStalled
+	}
+
 	var board []rest.Row
 	if page.ScoresChanged {
 		if board, err = w.leaderboard(ctx, node); err != nil {
@@ -89,6 +99,9 @@ func (w *Warehouse) leaderboard(ctx context.Context, node int) ([]rest.Row, erro
 // After a clock has stepped back, a partition withholds its last events for up to fsm.MaxLead. Check therefore tries
 // again until ctx ends, and then returns its last finding.
 func (w *Warehouse) Check(ctx context.Context, nodes []int) (finding error) {
+	if w.stalled {
+		return fmt.Errorf("the warehouse of %s: %w", w.Hunt, errStalled)
+	}
 	for attempt := 0; ; attempt++ {
 		err := w.check(ctx, nodes[attempt%len(nodes)])
 		if err == nil {
