@@ -164,6 +164,20 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 		return nil, err
 	}
 
+	// The hunt can get a new version during an attempt, as when an earlier call that has timed out finishes late.
+	for attempt := 1; ; attempt++ {
+		restored, err := s.tryRestore(ctx, session, in)
+		if err == nil || err.Error() != game.ErrRestoreInterrupted.Msg || attempt == maxRestoreAttempts {
+			return restored, err
+		}
+	}
+}
+
+const maxRestoreAttempts = 3
+
+func (s *Service) tryRestore(
+	ctx context.Context, session *access.Session, in *io.SectionReader,
+) (*RestoredHunt, error) {
 	x, err := s.readExtract(in)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid,

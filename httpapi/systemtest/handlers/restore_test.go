@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -40,6 +41,28 @@ func fairExtract(t testing.TB) string {
 	s := newServer(t)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"spring-fair","clues":[{"id":"a","answers":["a"]}]}`)
 	return s.extract(t, "spring-fair")
+}
+
+// TestOvertakenRestoreSucceeds completes a restore by a second request, while the first is storing its team.
+func TestOvertakenRestoreSucceeds(t *testing.T) {
+	s := newServer(t)
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"h","clues":[{"id":"a","answers":["a"]}]}`)
+	s.must(t, nil, "POST", "/v1/hunts/h/teams", apitest.Organizer, `{"id":"red","name":"Red"}`)
+	extract := s.extract(t, "h")
+	s.must(t, nil, "DELETE", "/v1/hunts/h", apitest.Organizer, "")
+
+	var overtaken atomic.Bool
+	s.cluster.Fault = func(op string) error {
+		if op == "RestoreTeam" && !overtaken.Swap(true) {
+			s.must(t, nil, "POST", restores, apitest.Admin, extract)
+		}
+		return nil
+	}
+	s.must(t, nil, "POST", restores, apitest.Admin, extract)
+	s.must(t, nil, "GET", "/v1/hunts/h/teams/red", apitest.Organizer, "")
+	if !overtaken.Load() {
+		t.Error("no request has overtaken the first")
+	}
 }
 
 func TestRestoredPrizesAreNotIssuedTwice(t *testing.T) {
