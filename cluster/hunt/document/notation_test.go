@@ -105,8 +105,8 @@ func TestSignsThatCarryNoMeaning(t *testing.T) {
 		"r2d2": "R2-D2", "B-52": "b52", "C-3PO": "c3po", "Bell X-1": "bell x1", "vitamin b-12": "Vitamin B12",
 		"Apollo 13!": "apollo 13", "Catch-22": "catch 22", "Paris (France)": "Paris, France", "n-e-s-w": "NESW",
 		"A-C-B": "acb", "1-c, 2-a": "1c 2a", "[3, 1, 4]": "3,1,4", "-ing": "ing", "e2-e4": "e2e4", "Sink!": "sink",
-		"CO2": "CO2!",
 		"猫！": "猫", "jack-o'-lantern": "jack o lantern", "l'eau": "l eau", "a)": "A", "10-12 m": "10-12m",
+		"CO2": "CO2!",
 	} {
 		for _, mode := range []string{"strict", "forgiving"} {
 			wantVerdicts(t, "notation: natural, matching: "+mode, fmt.Sprintf("%q", key), guesses, "")

@@ -69,7 +69,7 @@ func Try(doc *document.Document, team fsm.TeamID, g input.Guess) (show.Trial, er
 		trial.ExtraWords = cmd.Match == game.ExtraWords
 		trial.Reply = reply
 	}
-	if cmd.Part != 0 {
+	if cmd.Match == game.Correct && cmd.Part != 0 {
 		trial.Verdict = "partial"
 	}
 	if perTeam := clue.PerTeam(); perTeam != nil {

@@ -411,3 +411,19 @@ func TestRejudgeOfScans(t *testing.T) {
 		})
 	}
 }
+
+// A clue that has a station's code already cannot use it, so it must not reject the scan for missing its place.
+func TestFoundPartTakesNoScan(t *testing.T) {
+	withTimedHunt(t, `"stations":[{"id":"a","code":"post-code-a"},{"id":"b","code":"post-code-b"}],"clues":[
+		{"id":"both","require":"all","location":{"lat":50,"lon":8,"required_within_m":60},
+		 "answers":[{"kind":"code","station":"a"},{"kind":"code","station":"b"}]},
+		{"id":"next","answers":[{"kind":"code","station":"a"}]}]`, func(_ *testing.T, h *timedHunt) {
+		h.at("0m").add("red")
+		scan := func(accuracy string) response {
+			return h.play("red", "/submissions",
+				`{"answer":"post-code-a","position":{"lat":50,"lon":8,"accuracy_m":`+accuracy+`}}`)
+		}
+		h.wantText(scan("5"), `"verdict":"partial"`, `"clue":"both"`)
+		h.wantText(scan("500"), `"verdict":"correct"`, `"clue":"next"`)
+	})
+}

@@ -243,6 +243,11 @@ func (c *clueMatcher) match(s *game.Submit) (reply message.Message) {
 	}
 	r := c.answers.Match(g)
 
+	// A scan has its part also if it misses the place. If the team has found that part, the scan is for another clue.
+	if r.Match == game.Correct && c.Parts != nil {
+		s.Part = c.Parts[r.Index]
+	}
+
 	// A clue may take guesses only at its place. A guess that cannot be judged is rejected without a record. If that
 	// happened only at the place, a team could search for the place without a trace, so such a guess skips the check.
 	if r.Match != game.Malformed && r.Match != game.PoorFix {
@@ -253,9 +258,6 @@ func (c *clueMatcher) match(s *game.Submit) (reply message.Message) {
 
 	s.Match = r.Match
 	s.Digest = r.Digest
-	if r.Match == game.Correct && c.Parts != nil {
-		s.Part = c.Parts[r.Index]
-	}
 
 	// Three distances to a hidden point would locate it, so only a visible pin is measured.
 	missed := r.Match == game.Wrong || r.Match == game.MaybeThere
