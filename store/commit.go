@@ -3,6 +3,7 @@ package store
 import (
 	"fmt"
 	"runtime"
+	"sync"
 	"time"
 )
 
@@ -15,6 +16,9 @@ import (
 
 // maxCommitBytes caps the entry bytes per commit. Requests beyond it go into the next commit.
 const maxCommitBytes = 4 << 20
+
+// payloads has the buffers for encoded batches. A pool lets a quiet log release the memory of its largest batch.
+var payloads = sync.Pool{New: func() any { return new([]byte) }}
 
 // request is one caller's part of a commit.
 type request struct {
@@ -183,14 +187,16 @@ func (l *Logs) transact(requests []*request) (time.Duration, error) {
 	}
 
 	// Write. A batch never spans segments, so a batch that does not fit starts a new segment.
-	l.payload = appendBatch(l.payload[:0], t.changes)
+	payload := payloads.Get().(*[]byte)
+	defer payloads.Put(payload)
+	*payload = appendBatch((*payload)[:0], t.changes)
 	start := time.Now()
-	if !l.wal.Fits(len(l.payload)) {
-		if err := l.roll(len(l.payload)); err != nil {
+	if !l.wal.Fits(len(*payload)) {
+		if err := l.roll(len(*payload)); err != nil {
 			return 0, err
 		}
 	}
-	addr, err := l.wal.Append(l.payload)
+	addr, err := l.wal.Append(*payload)
 	if err != nil {
 		return 0, err
 	}
@@ -205,10 +211,6 @@ func (l *Logs) transact(requests []*request) (time.Duration, error) {
 		} else {
 			l.live[c.group.group] = c.group
 		}
-	}
-
-	if cap(l.payload) > maxCommitBytes {
-		l.payload = nil // do not retain an unusually large buffer
 	}
 	return took, nil
 }

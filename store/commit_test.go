@@ -2,18 +2,22 @@ package store
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"cairn/store/internal/wal"
 )
 
 // eventually polls until holds returns true.
@@ -220,9 +224,9 @@ func TestDeleteIsOneCommit(t *testing.T) {
 	must(t, g.StoreLogs(logEntries(1, entries, 1)))
 	for _, r := range [][2]uint64{{1, 2_000}, {3_001, entries}, {2_001, 3_000}} {
 		commits.Store(0)
-		must(t, g.DeleteRange(r[0], r[1]))
-		if n := commits.Load(); n != 1 || len(l.payload) > 200 {
-			t.Errorf("deleting %v took %d commits, the last of %d bytes", r, n, len(l.payload))
+		size := sizeOfNextBatch(t, l.wal, func() { must(t, g.DeleteRange(r[0], r[1])) })
+		if n := commits.Load(); n != 1 || size > 200 {
+			t.Errorf("deleting %v took %d commits, the first of %d bytes", r, n, size)
 		}
 		for _, i := range r {
 			if err := g.GetLog(i, new(raft.Log)); !errors.Is(err, raft.ErrLogNotFound) {
@@ -390,4 +394,16 @@ func TestRecentIsBounded(t *testing.T) {
 	if len(r.entries) != 1 || r.get(last-2) == nil {
 		t.Fatalf("of a large last entry %d are kept", len(r.entries))
 	}
+}
+
+// sizeOfNextBatch returns the length with which the first batch of write begins.
+func sizeOfNextBatch(t *testing.T, log *wal.Log, write func()) uint32 {
+	segment := log.Newest()
+	sectors := int(segment.Size) / wal.SectorSize
+	free := sort.Search(sectors, func(n int) bool { return !log.Fits(n * wal.Content) })
+	write()
+
+	length, err := log.Read(segment.Number, uint32((sectors-free)*wal.Content), 4)
+	must(t, err)
+	return binary.BigEndian.Uint32(length)
 }

@@ -38,7 +38,6 @@ type Logs struct {
 	// Owned by the writer, which is the caller that is writing a batch; see commit.go.
 	live      map[uint32]*GroupLog // the groups with a record
 	liveBytes usage
-	payload   []byte // reused buffer for the encoded batch
 
 	compaction sync.WaitGroup
 	evacuating chan struct{} // a lock that compaction and Purge hold

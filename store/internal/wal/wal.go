@@ -47,7 +47,6 @@ type Log struct {
 	// Owned by the caller of Append and Roll:
 	end     int     // position of the next sector in the newest segment
 	batch   uint32  // number of the newest batch in it
-	buf     []byte  // reused for the sectors of a batch
 	newest  File    // the file of current
 	current Segment // the newest segment
 
@@ -156,6 +155,9 @@ func rewriteLast(f File, segment []byte, last *Batch) error {
 	return f.Sync()
 }
 
+// sectorBuffers lets a quiet log release the memory of its largest batch.
+var sectorBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
 // Append durably writes a batch of at most MaxBatch bytes and returns the address of its first
 // byte in the newest segment. The caller must check Fits first.
 func (l *Log) Append(data []byte) (addr uint32, err error) {
@@ -165,8 +167,10 @@ func (l *Log) Append(data []byte) (addr uint32, err error) {
 
 	// The file already has its full size, so the write changes no metadata. On Linux it is also the sync, because
 	// the file was opened with O_DSYNC, and syncData does nothing.
-	l.buf = appendBatch(l.buf[:0], l.current.Number, l.batch+1, l.end, data)
-	if _, err := l.newest.WriteAt(l.buf, int64(l.end)*SectorSize); err != nil {
+	buf := sectorBuffers.Get().(*[]byte)
+	defer sectorBuffers.Put(buf)
+	*buf = appendBatch((*buf)[:0], l.current.Number, l.batch+1, l.end, data)
+	if _, err := l.newest.WriteAt(*buf, int64(l.end)*SectorSize); err != nil {
 		return 0, err
 	}
 	if !l.o.NoSync {
@@ -176,7 +180,7 @@ func (l *Log) Append(data []byte) (addr uint32, err error) {
 	}
 
 	addr = address(l.end)
-	l.end += len(l.buf) / SectorSize
+	l.end += len(*buf) / SectorSize
 	l.batch++
 	return addr, nil
 }
