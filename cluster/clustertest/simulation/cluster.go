@@ -291,6 +291,9 @@ func (c *Cluster) Start(i int) bool {
 		return false
 	}
 	defer sn.starting.Store(false)
+	if c.process(i) != nil { // such a fault has finished already
+		return true
+	}
 
 	sn.used.Store(true)
 	n, dir, err := c.open(i, sn)
