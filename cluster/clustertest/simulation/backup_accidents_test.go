@@ -263,6 +263,22 @@ func (s *accidentSim) remove(pattern string) {
 	}
 }
 
+// removeForks deletes the histories that have continued from the cluster's branch. Each keeps the backups that it
+// shares from expiring, also damaged ones.
+func (s *accidentSim) removeForks() {
+	own := s.live(0).Meta.State().BackupBranch()
+	records, _ := filepath.Glob(filepath.Join(string(s.dir), "cairn-*-fork"))
+	for _, path := range records {
+		record, err := os.ReadFile(path)
+		s.must(err)
+		if bytes.Contains(record, []byte("cairn-"+own+"-")) {
+			branch := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(path), "cairn-"), "-fork")
+			s.remove("cairn-" + branch + "-*")
+			s.remove("objects-" + branch)
+		}
+	}
+}
+
 func (s *accidentSim) crashLeader() {
 	leader := s.leads(rpc.ControllerGroup)
 	s.crash(leader)
@@ -366,6 +382,10 @@ var backupAccidents = map[string]func(s *accidentSim){
 		s.check("backup_behind", "backup_damaged")
 		s.must(s.lacks(s.lineages()[0].Newest(), time.Now()))
 
+		time.Sleep(2 * s.checkTime) // the damaged backups expire
+		if s.warns(0, "backup_damaged") {
+			s.removeForks()
+		}
 		s.until("the damaged backups have expired", func() bool { return !s.warns(0, "backup_damaged") })
 		s.accept()
 	},
@@ -422,6 +442,35 @@ func TestBackupAccidents(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestDamageThatAForkKeeps starts a clone before the backup from which it continues has expired.
+func TestDamageThatAForkKeeps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newAccidentSim(t, 3, briefSchedule)
+		defer s.close()
+
+		clone := s.takeImages()
+		s.guessOn(s.sim)
+		time.Sleep(briefSchedule.Every)
+		startAll(clone)
+		s.guessOn(clone)
+		time.Sleep(s.checkTime)
+		clone.stopNodes()
+		clone.close()
+		s.accept()
+		s.check()
+
+		s.remove("objects-" + s.live(0).Meta.State().BackupBranch())
+		time.Sleep(3 * s.checkTime)
+		if !s.warns(0, "backup_damaged") {
+			t.Fatal("the status does not warn of the damaged backup that the clone's history keeps")
+		}
+		s.removeForks()
+		s.until("the damaged backup has expired", func() bool { return !s.warns(0, "backup_damaged") })
+		s.accept()
+		s.check()
+	})
 }
 
 // TestIdleClusterChecksItsDestination has the default schedule.
