@@ -198,8 +198,9 @@ func TestARM64Features(t *testing.T) {
 
 	c.mustSend("POST", "/v1/hunts", b.files["answers"])
 	printed := b.generatedCodes("answers")
-	// The list has a setting without an effect, which only the first defaults allow.
-	b.files["documents"] = strings.ReplaceAll(b.files["documents"], `"clock"`, `"defaults": 1, "clock"`)
+	// The list has settings without an effect, which only the first defaults allow.
+	const old = `"defaults": 1, `
+	b.files["documents"] = old + strings.ReplaceAll(b.files["documents"], "\n", "\n"+old)
 	b.compareDocuments(printed)
 	b.compareVerdicts("answers", printed)
 	c.wantAllReplicasAgree()
