@@ -167,7 +167,7 @@ func (s *Service) Restore(ctx context.Context, session *access.Session, in *io.S
 	// The hunt can get a new version during an attempt, as when an earlier call that has timed out finishes late.
 	for attempt := 1; ; attempt++ {
 		restored, err := s.tryRestore(ctx, session, in)
-		if err == nil || err.Error() != game.ErrRestoreInterrupted.Msg || attempt == maxRestoreAttempts {
+		if !errors.Is(err, game.ErrRestoreInterrupted) || attempt == maxRestoreAttempts {
 			return restored, err
 		}
 	}
@@ -316,7 +316,9 @@ func (s *Service) restoreJournal(ctx context.Context, h *compiled.Hunt, j game.B
 			cmd.History = history
 			err = retry(ctx, send)
 		}
-		if err != nil {
+		if fsm.KindOf(err) == fsm.Conflict { // the command has no other, and another node sends only a copy
+			return game.ErrRestoreInterrupted
+		} else if err != nil {
 			return err
 		}
 	}
