@@ -196,11 +196,13 @@ func TestARM64Features(t *testing.T) {
 		t.Error("the arm64 node has loaded no hunt")
 	}
 
+	// These files have settings without an effect, and repeat guesses at a choice. Both need the first defaults.
+	const first = `"defaults": 1, `
+	b.files["documents"] = first + strings.ReplaceAll(b.files["documents"], "\n", "\n"+first)
+	b.files["answers"] = strings.Replace(b.files["answers"], `"attempts"`, first+`"attempts"`, 1)
+
 	c.mustSend("POST", "/v1/hunts", b.files["answers"])
 	printed := b.generatedCodes("answers")
-	// The list has settings without an effect, which only the first defaults allow.
-	const old = `"defaults": 1, `
-	b.files["documents"] = old + strings.ReplaceAll(b.files["documents"], "\n", "\n"+old)
 	b.compareDocuments(printed)
 	b.compareVerdicts("answers", printed)
 	c.wantAllReplicasAgree()
