@@ -276,6 +276,8 @@ func (s *studio) wantWarnings(path, response string, isKept func(recording) bool
 	}
 }
 
+const keepMetadata = "?keep_metadata=true"
+
 // uploadAll creates a result of huntWith through the API, and returns the response to saving it.
 func (s *studio) uploadAll(hunt, fileQuery, pageQuery string, page []byte) string {
 	path := "/v1/hunts/" + hunt
@@ -287,7 +289,7 @@ func (s *studio) uploadAll(hunt, fileQuery, pageQuery string, page []byte) strin
 
 	link := func(r recording) string {
 		m := upload(fileQuery, s.read(r.name))
-		if want := r.name == "hevc.mov" && fileQuery != ""; m.HEVC != want {
+		if want := r.name == "hevc.mov" && fileQuery != keepMetadata; m.HEVC != want {
 			s.t.Errorf("%s: HEVC is %t for %s", hunt, m.HEVC, r.name)
 		}
 		return "media:" + m.ID + "#video"
@@ -308,8 +310,11 @@ func TestInteropRecordings(t *testing.T) {
 	s.wantWarnings("console", s.uploadAll("console", "?clean=true", "?page=true", page), none)
 	s.checkPage("console", s.checkRecordings("console", none))
 
-	// Without them, the API keeps the files and warns. An archive of that hunt is like one of version 1.0.0.
-	s.wantWarnings("API", s.uploadAll("api", "", "", page), all)
+	s.wantWarnings("no parameters", s.uploadAll("plain", "", "", page), none)
+	s.checkRecordings("plain", none)
+
+	// On request, the API keeps the files and warns. An archive of that hunt is like one of version 1.0.0.
+	s.wantWarnings("API", s.uploadAll("api", keepMetadata, "", page), all)
 	archive := s.must("GET", "/v1/hunts/api/export", s.AdminToken(), nil, nil)
 	imported := string(s.must("POST", "/v1/archives?id=archive", s.AdminToken(), archive, nil))
 	s.wantWarnings("archive", imported, none)
@@ -319,13 +324,18 @@ func TestInteropRecordings(t *testing.T) {
 	}
 
 	isDownload := func(r recording) bool { return r.download }
-	file := s.write("hunt.yaml", huntWith("file", func(r recording) string { return r.name }, "page"))
-	created := s.cli("hunt", "create", "-f", file)
-	if created.code != 0 || !strings.Contains(created.stderr, `"hevc.mov" is in HEVC`) {
-		t.Fatalf("hunt create must succeed, and warn of HEVC: %+v", created)
+	for _, c := range []struct {
+		hunt, setting string
+		isKept        func(recording) bool
+	}{{"file", "", none}, {"first-defaults", "defaults: 1\n", isDownload}} {
+		text := huntWith(c.hunt, func(r recording) string { return r.name }, "page")
+		created := s.cli("hunt", "create", "-f", s.write("hunt.yaml", append(text, c.setting...)))
+		if created.code != 0 || !strings.Contains(created.stderr, `"hevc.mov" is in HEVC`) {
+			t.Fatalf("hunt create must succeed, and warn of HEVC: %+v", created)
+		}
+		s.wantWarnings(c.hunt, created.stderr, c.isKept)
+		s.checkPage(c.hunt, s.checkRecordings(c.hunt, c.isKept))
 	}
-	s.wantWarnings("hunt create", created.stderr, isDownload)
-	s.checkPage("file", s.checkRecordings("file", isDownload))
 
 	for _, r := range recordings {
 		id := strings.TrimSpace(s.mustCLI("media", "upload", "api", filepath.Join(s.dir, r.name)))
