@@ -247,7 +247,7 @@ test.describe('at length', () => {
     await phone.setOnline(true);
     await expect(main).not.toContainText('has not been sent');
     expect((await verdicts(cluster, 'cellar')).join(' ')).toBe(
-      'arrived incorrect correct incorrect correct arrived partial correct pending correct',
+      'arrived incorrect correct not_there correct arrived partial correct pending correct',
     );
     expect(await cluster.api('GET', TEAM)).toMatchObject({ score: 37, clock: { state: 'finished' } });
     await expect(main).not.toContainText('What changed');
