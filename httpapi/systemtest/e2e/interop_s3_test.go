@@ -206,7 +206,7 @@ func TestInteropS3Stores(t *testing.T) {
 
 	large := randomFile(0, 40<<20) // several parts, both as a file and in a backup
 	const deletedHunts = 8
-	var kept [][]string
+	var want [][]string // for each store, its keys at the end
 	for _, s := range stores {
 		t.Log(s.name)
 		endpoint := "http://" + s.address
@@ -216,7 +216,6 @@ func TestInteropS3Stores(t *testing.T) {
 		if len(keys) != 1 {
 			t.Fatalf("%s has %q", s.name, keys)
 		}
-		kept = append(kept, keys)
 		for i := range deletedHunts {
 			c.createWithFile(fmt.Sprint("deleted", i), randomFile(byte(i+1), 1000))
 		}
@@ -236,6 +235,16 @@ func TestInteropS3Stores(t *testing.T) {
 		}
 		failOn(t, writers.Wait())
 
+		// Object Lock refuses to delete a version. The object is then hidden, and an empty one records the refusal.
+		if s.name == "MinIO" {
+			for _, key := range s.keys(t, "a/b/") {
+				if key != keys[0] {
+					keys = append(keys, "a/b/retained/"+strings.TrimPrefix(key, "a/b/"))
+				}
+			}
+		}
+		want = append(want, keys)
+
 		c.backUpAndRestore(config, endpoint, "kept", large) // its restart empties the cache
 		c.wantFile("kept", large)
 		for i := range deletedHunts {
@@ -248,9 +257,9 @@ func TestInteropS3Stores(t *testing.T) {
 	poll := time.NewTicker(10 * time.Second)
 	defer poll.Stop()
 	for i, s := range stores {
-		for keys := s.keys(t, "a/b/"); !slices.Equal(keys, kept[i]); keys = s.keys(t, "a/b/") {
+		for keys := s.keys(t, "a/b/"); !slices.Equal(keys, want[i]); keys = s.keys(t, "a/b/") {
 			if now := <-poll.C; now.Sub(deleted) > 15*time.Minute {
-				t.Fatalf("%s has %d objects, and should have only %q", s.name, len(keys), kept[i])
+				t.Fatalf("%s has %d objects up to %q, want %d", s.name, len(keys), keys[len(keys)-1], len(want[i]))
 			}
 		}
 		t.Logf("%s is clean %v after the last deletion", s.name, time.Since(deleted).Round(time.Second))
