@@ -369,7 +369,7 @@ func (r *rig) checkClients(w jepsen.Workload, timeout time.Duration, report repo
 	if err := r.phones.Check(r.ctx, r.wanted(), min(timeout, 2*deliverWithin)); err != nil {
 		report("phones", "%v", err)
 	}
-	if err := r.scripts.CheckWarehouses(r.ctx, r.wanted(), auditTimeout); err != nil {
+	if err := r.checkWarehouses(); err != nil {
 		report("warehouse", "%v", err)
 	}
 	pushed, polled := r.phones.Stop()
@@ -378,6 +378,20 @@ func (r *rig) checkClients(w jepsen.Workload, timeout time.Duration, report repo
 	for _, f := range r.streams.check(timeout) {
 		report("events", "%s", f)
 	}
+}
+
+// checkWarehouses checks nothing at a feature level without the timeline. A run with the older program can end there.
+func (r *rig) checkWarehouses() error {
+	const timelineLevel = 7
+	var status *rest.Cluster
+	err := r.poll(auditTimeout, func() (err error) {
+		status, err = client.Call(r.ctx, r.admin(1, r.wanted()...), rest.GetCluster, rest.Read{}, nil)
+		return err
+	})
+	if err != nil || status.FeatureLevel < timelineLevel {
+		return err
+	}
+	return r.scripts.CheckWarehouses(r.ctx, r.wanted(), auditTimeout)
 }
 
 // reportFunc adds a finding to the row of a run.
