@@ -55,7 +55,8 @@ check_limits() {
 	systemctl stop cairn
 	systemd-run -q --unit container -p MemoryMax=900M -p CPUQuota=150% -p StandardOutput=append:/log/container \
 		unshare --cgroup --mount sh -ec 'umount /sys/fs/cgroup; mount -t cgroup2 -o ro cgroup2 /sys/fs/cgroup
-			exec cairn serve --config /etc/cairn/cairn.yaml --data /var/tmp/container'
+			exec cairn serve --config /etc/cairn/cairn.yaml --data /var/tmp/container \
+				--initial-admin-token-file /etc/cairn/secrets/admin-token'
 	await cairn ready
 	has_limits 2 900
 	systemctl stop container

@@ -41,8 +41,11 @@ const (
 
 	// The Ingress controller of kubernetes.sh has this address. Like most, it sends requests straight to the pods.
 	ingressURL = "http://10.0.0.1"
-	ingress    = `{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: cairn}, spec: {rules: [{http:
-  {paths: [{path: /, pathType: Prefix, backend: {service: {name: cairn, port: {name: http}}}}]}}]}}`
+	// kubectl takes a document that begins with a brace for JSON.
+	ingress = `apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: cairn}
+spec: {rules: [{http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: cairn, port: {name: http}}}}]}}]}`
 )
 
 // TestKubernetes runs kubernetes.yaml under real kubelets, and follows docs/deploy/README.md while phones play. It
